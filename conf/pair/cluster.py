@@ -12,10 +12,12 @@ import standby
 import templates
 from replica import Replica
 from standby import ask, running_on, values
-from system import HOSTNAME, Failure, Refused
+from system import HOSTNAME, Failure, Refused, succeeds
 
 REPORT, RECONNECT = "holdfast-report", "holdfast-reconnect"
 LEAD_CONFIRMED = 3
+# The default mode would cancel a pending stop of corosync.
+START_QDEVICE = ("systemctl", "start", "--job-mode=fail", "corosync-qdevice")
 
 
 @dataclasses.dataclass
@@ -33,6 +35,7 @@ class Report:
     volume_size: int = 0
     disk: str | None = None  # DRBD's state of it
     addresses: list[str] = dataclasses.field(default_factory=list)  # of this server
+    logged_in: bool | None = None  # whether a host has a session; valid while serving
 
     def encode(self) -> str:
         return urllib.parse.quote(json.dumps(dataclasses.asdict(self), separators=(",", ":")), safe="{}[]:,")
@@ -103,10 +106,18 @@ class Cluster:
     @functools.cached_property
     def diverged(self) -> bool:
         """Whether this is the standby after a split brain."""
-        if not self.replica or self.active != self.peer or (state := self.replica.state()).connected or not state.attached:
+        return self.active == self.peer and self.ran_alone()
+
+    def ran_alone(self) -> bool:
+        """Whether this server has a usable, disconnected copy with writes that the other one lacks."""
+        if not self.replica or (state := self.replica.state()).connected or not state.attached:
             return False
         metadata = self.replica.metadata()
         return metadata is not None and metadata.ran_alone and metadata.disk != "Inconsistent"
+
+    def qdevice_is_stopped(self) -> bool:
+        """Debian's package stops it for an upgrade, and does not start it again."""
+        return self.third_vote is False and not succeeds("systemctl", "is-active", "--quiet", "corosync-qdevice")
 
     def other(self, server: str) -> str:
         return self.peer if server == HOSTNAME else HOSTNAME
@@ -132,6 +143,10 @@ class Cluster:
     def runs_drbd(self) -> bool:
         return any(HOSTNAME in running_on(self.status, primitive.get("id", ""))
                    for primitive in self.cib.iterfind("configuration/resources//primitive[@type='drbd']"))
+
+    def is_promoted(self, server: str) -> bool:
+        return any(self.status.find(f"resources//resource[@role='{role}']/node[@name='{server}']") is not None
+                   for role in ("Promoted", "Master", "Demoting"))
 
     def is_idle(self, server: str) -> bool:
         return self.status.find(f"resources//resource/node[@name='{server}']") is None

@@ -7,7 +7,8 @@ Runs on both servers as the resource ocf:holdfast:monitor:
 
 The main thread probes the hosts, and exchanges a Report with the other server. The server that reaches more sets the node attribute
 holdfast-preferred, which attracts the service. A lead counts only if the other server has probed again after hearing of it, and is still
-behind. So hosts that go down or return move nothing, whichever server notices first.
+behind. So hosts that go down or return move nothing, whichever server notices first. A lost carrier needs no such confirmation. A server
+whose carrier has returned attracts the service only after a hold-down time.
 
 A second thread runs the slower checks. It gives the daemon their result in /run/holdfast-pair.json, whose members may only be added:
 
@@ -32,7 +33,7 @@ import standby
 import status
 import system
 import templates
-from cluster import LEAD_CONFIRMED, RECONNECT, REPORT, Cluster, Report, attribute, read_reports
+from cluster import LEAD_CONFIRMED, RECONNECT, REPORT, START_QDEVICE, Cluster, Report, attribute, read_reports
 from settings import RECORD, Record
 from standby import ask
 from system import HOSTNAME, Failure
@@ -40,6 +41,7 @@ from system import HOSTNAME, Failure
 WARNINGS = pathlib.Path("/run/holdfast-pair.json")
 PROBE_S, COMPARE_S, HOSTS_S, QUIET_S = 4, 1, 15, 30
 CHECK_S, SETTLE_S, VALID_S = 50, 10, 300
+HOLD_DOWN_S, FLAPS_S, FLAPS_MAX = 20, 3600, 7
 SAMPLE = 4  # switches with ARP inspection shut a port down at 15 packets a second
 
 
@@ -61,11 +63,31 @@ def exclude_servers(own: Report, peer: Report | None) -> None:
     own.hosts = {address: host for address, host in own.hosts.items() if address not in servers}
 
 
-def compare(own: Report, peer: Report | None) -> None:
-    """Updates the lead and the echo. peer was read before the probe that gave own.reach."""
+class Carriers:
+    """Flap damping for this server's storage links. Times are in seconds."""
+
+    def __init__(self) -> None:
+        self.up: dict[str, int] | None = None
+        self.returns: list[float] = []
+
+    def update(self, up: dict[str, int], now: float) -> None:
+        """up: the number of carrier changes of each link that is up."""
+        if self.up is not None and up.items() - self.up.items():
+            self.returns = [then for then in (*self.returns, now) if then > now - FLAPS_S][-FLAPS_MAX:]
+        self.up = up
+
+    def steady(self, now: float, outage: bool) -> bool:
+        """Each return within FLAPS_S doubles the hold-down time, except in an outage: when the other server reaches no host."""
+        return not self.returns or now >= self.returns[-1] + (HOLD_DOWN_S << (0 if outage else len(self.returns) - 1))
+
+
+def compare(own: Report, peer: Report | None, steady: bool) -> None:
+    """Updates the lead and the echo. peer was read before the probe that gave own.reach. steady: see Carriers."""
     own.echo = peer.lead if peer else 0
     if not peer or own.reach <= peer.reach:
         own.lead = 0
+    elif steady and own.reach[2] > peer.reach[2] and peer.hosts == own.hosts:
+        own.lead = LEAD_CONFIRMED
     elif peer.echo == own.lead and peer.hosts == own.hosts:
         own.lead = min(own.lead + 1, LEAD_CONFIRMED)
 
@@ -112,12 +134,17 @@ class Monitor:
         self.peer_missing = False
         self.seen: object = None
         self.hosts_due = 0.0
+        self.carriers = Carriers()
+        self.carrier_changes: dict[str, int] = {}
 
     def check(self) -> None:
         self.changed.clear()
         begin = time.monotonic()
         cluster = Cluster(self.socket, self.version)
         self.disk = cluster.disk()
+        if cluster.qdevice_is_stopped():
+            syslog.syslog("starting corosync-qdevice, which is stopped")
+            system.succeeds(*START_QDEVICE, "--no-block")
         problems = list(status.failover_problems(cluster))
         self.report.problems, self.report.diverged, self.report.third_vote = cluster.own_problems[:3], cluster.diverged, cluster.third_vote
         self.cluster, self.could_serve = cluster, cluster.takeover.could_serve
@@ -140,13 +167,14 @@ class Monitor:
 
     def learn_hosts(self, peer: Report | None) -> None:
         if not os.path.exists(self.socket):
-            self.report.serving = False
+            self.hosts_due, self.report.serving = 0, False
         elif time.monotonic() >= self.hosts_due:
             self.hosts_due, self.report.serving = time.monotonic() + HOSTS_S, False
             with contextlib.suppress(Failure):
                 paths = json.loads(ask(self.holdfast, "--socket", self.socket, "--json", "host", "paths"))["paths"]
                 # After a switch, this daemon may not have heard of any host yet.
                 self.report.hosts, self.report.serving = choose_hosts(paths) or self.report.hosts, True
+                self.report.logged_in = any(path["state"] == "up" for path in paths)
         if peer and peer.serving and not self.report.serving:
             self.report.hosts = peer.hosts
 
@@ -167,7 +195,10 @@ class Monitor:
     def wait_for_change(self, state: object, reached: list[str], floating: list[str], links: list[neighbors.Link]) -> None:
         """Probes for up to QUIET_S without running Pacemaker's tools."""
         for _ in range(QUIET_S // PROBE_S):
-            time.sleep(PROBE_S)
+            for _ in range(PROBE_S):
+                time.sleep(1)
+                if neighbors.carrier_changes() != self.carrier_changes:
+                    return
             if self.local_state(self.drbd_state()) != state:
                 return
             if neighbors.reached([*self.report.hosts, *floating], links) != reached + floating:
@@ -182,17 +213,20 @@ class Monitor:
         floating = [address["ip"] for address in cluster.parameters("IPaddr2")]
         own.addresses = sorted({*floating, *(str(interface.ip) for interface in system.interfaces())})
         exclude_servers(own, peer)
+        self.carrier_changes = neighbors.carrier_changes()
         links = neighbors.storage_links([ipaddress.ip_address(ip) for ip in floating])
+        self.carriers.update({link.name: self.carrier_changes.get(link.name, 0) for link in links}, time.monotonic())
         reached = neighbors.reached(list(own.hosts), links)
         own.reach = [len({own.hosts[address] for address in reached}), len(reached), len(links)]
         own.disk_size, own.volume_size = system.device_size(self.disk), system.device_size(cluster.volume().get("device", ""))
         drbd = self.drbd_state()
         own.disk = drbd.disk if drbd else None
-        compare(own, peer)
+        steady = self.carriers.steady(time.monotonic(), peer is not None and own.reach[0] > peer.reach[0] == 0)
+        compare(own, peer, steady)
         state = self.local_state(drbd)
         if own != reports.get(HOSTNAME):
             ask("attrd_updater", "--private", "--name", REPORT, "--update", own.encode())
-        preferred = own.lead == LEAD_CONFIRMED and self.could_serve
+        preferred = own.lead == LEAD_CONFIRMED and self.could_serve and steady
         if preferred != self.preferred or HOSTNAME not in reports:
             ask("attrd_updater", "--name", templates.PREFERRED, "--update", str(int(preferred)))
             self.preferred = preferred
@@ -211,8 +245,9 @@ class Monitor:
         elif standalone:
             time.sleep(PROBE_S)
         else:
-            # The standby notices a lost link of the active server by its floating address.
-            self.wait_for_change(state, reached, floating if peer and peer.serving else [], links)
+            # The standby notices a lost link of the active server by its floating address. Right after a move, that server has not yet
+            # reported that it serves.
+            self.wait_for_change(state, reached, floating if peer and not os.path.exists(self.socket) else [], links)
         if os.stat(__file__).st_ctime_ns != self.program:
             os.execv(__file__, sys.argv)  # the package was upgraded
 

@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import ipaddress
 import json
+import pathlib
 import selectors
 import socket
 import time
@@ -60,6 +61,15 @@ def storage_links(floating: list[Address]) -> list[Link]:
     return list(links.values())
 
 
+def carrier_changes() -> dict[str, int]:
+    """The kernel's count for each device, which includes the changes between two probes."""
+    counts = {}
+    for path in pathlib.Path("/sys/class/net").glob("*/carrier_changes"):
+        with contextlib.suppress(OSError):
+            counts[path.parent.name] = int(path.read_text())
+    return counts
+
+
 def next_hop(host: Address, links: list[Link]) -> Address:
     """A router stands for the hosts behind it."""
     if not any(host in link.own.network for link in links):
@@ -69,8 +79,9 @@ def next_hop(host: Address, links: list[Link]) -> Address:
 
 
 def reached(hosts: list[str], links: list[Link]) -> list[str]:
-    """Those of the addresses that answer. It takes ATTEMPTS * WAIT_S if one does not."""
+    """Those of the addresses that answer. It takes ATTEMPTS * WAIT_S if one on these links does not."""
     hops = {host: next_hop(ipaddress.ip_address(host), links) for host in hosts}
+    hops = {host: hop for host, hop in hops.items() if any(hop in link.own.network for link in links)}
     silent = {hop.packed: hop for hop in hops.values()}
     with contextlib.ExitStack() as stack, selectors.DefaultSelector() as selector:
         sockets = [(link, stack.enter_context(link.open())) for link in links if link.mac]

@@ -10,7 +10,7 @@ import replica
 import standby
 import system
 import templates
-from cluster import LEAD_CONFIRMED, Cluster, read_reports
+from cluster import LEAD_CONFIRMED, START_QDEVICE, Cluster, read_reports
 from plan import WAIT_S, Plan, size_text, wait_until
 from settings import UsageError
 from system import HOSTNAME, Failure, Refused, run
@@ -56,6 +56,15 @@ def move(cluster: Cluster, server: str) -> None:
 def unpin(cluster: Cluster, plan: Plan) -> None:
     if cluster.is_pinned():
         plan.add_command("remove the constraint of an earlier move", "crm_resource", "--resource", cluster.group, "--clear")
+
+
+def restore_third_vote(cluster: Cluster, plan: Plan) -> None:
+    if cluster.qdevice_is_stopped():
+        plan.add_command("start corosync-qdevice", *START_QDEVICE)
+    elif cluster.third_vote is False:
+        plan.warnings.append("the third vote does not answer: check corosync-qnetd on the third machine")
+    elif cluster.peer in cluster.reports and cluster.reports[cluster.peer].third_vote is False:
+        plan.warnings.append(f"{cluster.peer} does not reach the third vote: run 'holdfast pair repair' there")
 
 
 def switch(cluster: Cluster, plan: Plan, server: str, leaving: bool = False) -> None:
@@ -111,6 +120,9 @@ def maintenance(cluster: Cluster, plan: Plan, mode: str, server: str = HOSTNAME)
             plan.confirm(f"the third vote does not answer, so {other} resets itself if {server} is turned off")
         plan.warnings.append(f"there is no failover until 'holdfast pair maintenance off {server}'")
         plan.add(f"put {server} into maintenance", lambda: set_maintenance(server, "on"))
+    if cluster.third_vote is not None:
+        plan.warnings.append(f"while {server} is off, {other} resets itself if it loses the third vote: do not restart the third machine, "
+                             f"and upgrade neither corosync-qnetd there nor corosync-qdevice on {other}")
     if not cluster.is_idle(server):
         plan.add(f"wait until {server} can be turned off",
                  lambda: wait_until(lambda: cluster.refresh_status().is_idle(server), f"the resources on {server} to stop"))
@@ -156,6 +168,7 @@ def update(cluster: Cluster, plan: Plan) -> None:
     def create(text: str, scope: str, element: ET.Element) -> None:
         plan.add_command(text, "cibadmin", "--create", "--scope", scope, "--xml-text", ET.tostring(element, encoding="unicode"))
 
+    restore_third_vote(cluster, plan)
     silent = {server for server in cluster.servers if cluster.state(server) in ("active", "standby") and server not in cluster.reports}
     if cluster.cib.find(f"configuration/resources//primitive[@id='{templates.MONITOR}']") is None:
         create("add the monitor, which also raises DRBD's resync rate" if cluster.replica else "add the monitor", "resources",

@@ -27,7 +27,7 @@ from system import Failure, Refused
 
 COMMANDS: dict[str, Callable[..., None]] = {
     "switch": operations.switch, "maintenance": operations.maintenance, "grow": operations.grow, "update": operations.update,
-    "take-over": recovery.take_over, "repair": recovery.repair}
+    "take-over": recovery.take_over, "repair": recovery.repair, "use-this-copy": recovery.use_this_copy}
 
 
 def join(holdfast: str, options: Options) -> None:
@@ -41,6 +41,10 @@ def main(holdfast: str, options: Options) -> None:
     verb, arguments, socket = options["command"][0], options.get("argument", []), os.path.abspath(options["socket"][0])
     if verb == "maintenance" and arguments[0] not in ("on", "off"):
         raise UsageError(f"'{arguments[0][:100]}' is not valid (expected on or off)")
+    if "use-this-copy" in options:
+        if arguments or "join" in options:
+            raise UsageError("--use-this-copy keeps the present disk (expected neither a PATH nor --join)")
+        verb = "use-this-copy"
     if os.geteuid():
         raise Refused("only root can operate two servers (try sudo)")
     if "join" in options:

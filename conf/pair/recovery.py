@@ -49,6 +49,16 @@ def force_current(cluster: Cluster, drbd: Replica) -> None:
         wait_until(lambda: system.succeeds("drbdadm", "secondary", drbd.resource), "DRBD to become secondary")
 
 
+def forbid_peer(cluster: Cluster, plan: Plan, drbd: Replica, clone: str) -> None:
+    plan.add_command(f"forbid {cluster.peer} to serve until it has been synchronised", "cibadmin", "--modify", "--allow-create", "--scope",
+                     "constraints", "--xml-text", templates.drbd_constraint(drbd.resource, clone, HOSTNAME))
+
+
+def declare_current(cluster: Cluster, plan: Plan, drbd: Replica, clone: str) -> None:
+    plan.add("declare this copy current", functools.partial(force_current, cluster, drbd))
+    plan.add_command("let Pacemaker probe DRBD again", "crm_resource", "--refresh", "--resource", clone, "--node", HOSTNAME)
+
+
 def check_copy(cluster: Cluster, plan: Plan, drbd: Replica) -> bool:
     """Returns whether this server's copy may be out of date."""
     state, peer = drbd.state(), cluster.peer
@@ -86,8 +96,7 @@ def take_over(cluster: Cluster, plan: Plan) -> None:
         plan.add_command(f"give this server's cluster configuration precedence over that of {peer}",
                          "cibadmin", "--modify", "--xml-text", f'<cib admin_epoch="{epoch}"/>')
     if stale and drbd and cluster.clone is not None:
-        plan.add_command(f"forbid {peer} to serve until it has been synchronised", "cibadmin", "--modify", "--allow-create", "--scope",
-                         "constraints", "--xml-text", templates.drbd_constraint(drbd.resource, cluster.clone.get("id", ""), HOSTNAME))
+        forbid_peer(cluster, plan, drbd, cluster.clone.get("id", ""))
     if lost:
         plan.add_command(f"tell the cluster that {peer} is off", "stonith_admin", "--confirm", peer)
     if not cluster.has_quorum:
@@ -97,12 +106,38 @@ def take_over(cluster: Cluster, plan: Plan) -> None:
     if cluster.failures() and cluster.active != HOSTNAME:
         plan.add_command("clear the failed operations", "crm_resource", "--cleanup", "--node", HOSTNAME)
     if stale and drbd and cluster.clone is not None:
-        plan.add("declare this copy current", functools.partial(force_current, cluster, drbd))
-        plan.add_command("let Pacemaker probe DRBD again", "crm_resource", "--refresh", "--resource", cluster.clone.get("id", ""),
-                         "--node", HOSTNAME)
+        declare_current(cluster, plan, drbd, cluster.clone.get("id", ""))
         plan.warnings.append(f"if {peer} returns, run 'holdfast pair repair' there")
     plan.add("wait for the service", lambda: wait_until(
         lambda: cluster.refresh_status().serves(HOSTNAME) and not cluster.node_is(peer, "unclean"), "the service to start"))
+
+
+def use_this_copy(cluster: Cluster, plan: Plan) -> None:
+    """Exchanges the roles after a split brain. Both copies remain, so the same command on the other server undoes it."""
+    peer, drbd, report = cluster.peer, cluster.replica, cluster.reports.get(cluster.peer)
+    if not drbd or cluster.clone is None or not cluster.ran_alone():
+        raise Refused("this server has no copy that differs (expected a split brain: see 'holdfast pair status')")
+    plan.warnings.append(f"there is no failover until 'holdfast pair repair --force' on {peer} has discarded the changes there")
+    if cluster.serves(HOSTNAME):
+        return
+    if not cluster.node_is(peer, "online"):
+        raise Refused(f"{peer} is not in the cluster (if it is powered off, see 'holdfast pair take-over --dry-run')")
+    # Their caches belong to the other copy, and would corrupt this one.
+    if cluster.active == peer and not (report and report.serving and report.logged_in is False):
+        raise Refused(f"hosts may be logged in to {peer} (expected that all are shut down, or have unmounted their LUNs and logged out; "
+                      "the monitor of this version there reports that within a minute)")
+    if cluster.own_problems and not cluster.takeover.could_serve:
+        raise Refused("this server could not start the service (see 'holdfast status --check')")
+    plan.confirm(f"hosts get the data, reservations and configuration of {HOSTNAME}, without what they wrote to {peer} while it ran alone")
+    operations.unpin(cluster, plan)
+    if cluster.failures():
+        plan.add_command("clear the failed operations", "crm_resource", "--cleanup", "--node", HOSTNAME)
+    forbid_peer(cluster, plan, drbd, cluster.clone.get("id", ""))
+    if drbd.state().disk != "UpToDate":
+        plan.add(f"wait until {peer} has stopped serving",
+                 lambda: wait_until(lambda: not cluster.refresh_status().is_promoted(peer), f"{peer} to become secondary"))
+        declare_current(cluster, plan, drbd, cluster.clone.get("id", ""))
+    plan.add("wait for the service", lambda: wait_until(lambda: cluster.refresh_status().serves(HOSTNAME), "the service to start"))
 
 
 def check_size(cluster: Cluster, disk: str) -> None:
@@ -210,6 +245,7 @@ def repair(cluster: Cluster, plan: Plan, disk: str | None = None) -> None:
         stable_name("", disk)
         if not drbd:
             raise UsageError("this pair has a shared disk (expected no PATH, which is for DRBD)")
+    operations.restore_third_vote(cluster, plan)
     erased = drbd is not None and repair_disk(cluster, plan, drbd, disk)
     operations.unpin(cluster, plan)
     if failures := cluster.failures():
@@ -227,9 +263,10 @@ def repair(cluster: Cluster, plan: Plan, disk: str | None = None) -> None:
         if discard:
             check_other_copy(cluster, state)
             plan.confirm(f"split brain: this discards what hosts wrote to {HOSTNAME} while it ran alone "
-                         f"(up to {size_text(state.out_of_sync)}), and keeps the data of {cluster.peer}")
+                         f"(up to {size_text(state.out_of_sync)}), and keeps the data of {cluster.peer}. "
+                         f"To keep that of {HOSTNAME} instead, add --use-this-copy")
         if cluster.peer in cluster.reports and cluster.reports[cluster.peer].diverged:
-            raise Refused(f"split brain: {cluster.peer} has writes that this server lacks (expected this command there, to discard them)")
+            raise Refused(f"split brain: {cluster.peer} has writes that this server lacks (expected this command there, to choose a copy)")
         plan.add(f"connect DRBD to {cluster.peer}", functools.partial(connect, cluster, drbd, discard))
     elif state.in_sync and cluster.only_current_copy() == HOSTNAME:
         # Only here does the script exclude the fence-peer handler, which may rely on the constraint at any moment.

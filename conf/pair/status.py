@@ -71,7 +71,7 @@ def member_problems(cluster: Cluster, server: str) -> Problems:
         return
     if diverged:
         yield Problem("pair_split_brain", server, f"split brain: {server} has writes that {cluster.active} lacks",
-                      f"run 'holdfast pair repair' on {server}")
+                      f"run 'holdfast pair repair' on {server}, which lets you choose a copy")
     elif reasons and (not cluster.replica or cluster.replica.state().in_sync):
         yield Problem("pair_standby", server, f"{server} cannot take over: {reasons[0]}", f"see 'holdfast status --check' on {server}")
 

@@ -36,9 +36,10 @@ event_lone_server() {
 }
 
 # The active server runs alone, its cluster is edited, and it is lost. The other one boots and is forced to serve, so the host finds the
-# earlier data and reservation. The lost server returns with more changes in its CIB, and must not take the service back.
+# earlier data and reservation. The lost server returns with more changes in its CIB, and must not take the service back
+# until the administrator chooses its copy.
 event_last_resort() {
-	local stops
+	local stops good_key
 	writer_start
 	writer_check
 	guest c 'cp /tmp/ledger /tmp/old-ledger'
@@ -46,6 +47,8 @@ event_last_resort() {
 	guest_kill "$off"
 	powered test -e "$share/fenced.$off"
 	diverge
+	guest c 'cp /tmp/ledger /tmp/good-ledger'
+	good_key=$key
 	replica_boot "$off"
 	server_restore "$off"
 	guest "$on" "cibadmin --modify --xml-text '<cib epoch=\"1000\"/>'"
@@ -67,6 +70,23 @@ event_last_resort() {
 	servers_back "$off"
 	warns pair_split_brain
 	data_check
+	expect "stops of the address" "$(address_stops)" "$stops"
+
+	guest c 'iscsiadm -m node --logout; rm /dev/csv1; mv /tmp/good-ledger /tmp/ledger'
+	guest "$off" "allowed() { sleep 3; holdfast pair repair --use-this-copy --dry-run; }
+		wait_for allowed
+		$(guide two-servers use-this-copy)"
+	primary_is "$off"
+	key=$good_key
+	guest c "iscsiadm -m node --login; ln -s \$(lun_dev $data_target 0) /dev/csv1"
+	data_check
+	# The new session may have another ISID, and then is not registered.
+	guest c "sg_persist --out --register-ignore --param-sark=$key /dev/csv1
+		sg_persist --out --clear --param-rk=$key /dev/csv1
+		sg_persist --out --register --param-sark=$key /dev/csv1
+		sg_persist --out --reserve --param-rk=$key --prout-type=5 /dev/csv1"
+
+	stops=$(address_stops)
 	writer_start
 	refuses "$off" 'holdfast pair repair' "discards what hosts wrote to $off"
 	guest "$off" "$(guide two-servers discard)"

@@ -17,6 +17,7 @@ SIZE = 320 << 20
 ACTIVE = {"active": "b", "drbd": "Connected Primary/Secondary UpToDate/UpToDate"}
 CUT = {"drbd": "WFConnection Secondary/Unknown UpToDate/DUnknown"}
 SPLIT = {"drbd": "StandAlone Secondary/Unknown UpToDate/DUnknown", "metadata": "8:6:0:0:1:1:0:0:0:1:0", "only": "a"}
+IDLE, USE = {"report": {"serving": True, "logged_in": False}}, "repair --use-this-copy"
 LOST = {"a": 'online="false" unclean="true"'}
 BOOTED = LOST | {"active": None, "quorum": False, "drbd": None}
 DISKLESS = {"drbd": "Connected Secondary/Primary Diskless/UpToDate"}
@@ -60,6 +61,14 @@ PLANS = [
     (SPLIT | {"active": "b"}, f"repair {VOLUME} --force", "refused", "only copy"),
     (SPLIT | {"active": "b", "report": {"diverged": True}}, "repair --force", "refused", "this command there"),
     (SPLIT | {"active": "b"}, "repair", None, "^connect"), (SPLIT | {"active": None}, "repair", None, "^connect"),
+    (SPLIT, "repair", "needs_force", "add --use-this-copy"), (SPLIT | IDLE, USE, "needs_force", "without what they wrote to a"),
+    (SPLIT | IDLE, USE, None, "^forbid a [^;]*; wait for the service$"), (SPLIT | {"active": "b"}, USE, None, "^$"),
+    (SPLIT | {"active": None, "drbd": "StandAlone Secondary/Unknown Outdated/DUnknown"}, USE, None, "^forbid .* stopped serving; declare"),
+    (SPLIT | {"report": {"serving": True, "logged_in": True}}, f"{USE} --force", "refused", "logged in"),
+    (SPLIT | {"report": {"serving": True}}, f"{USE} --force", "refused", "logged in"), (SPLIT | LOST, USE, "refused", "take-over"),
+    (CUT | IDLE, f"{USE} --force", "refused", "no copy that differs"), (SPLIT, f"{USE} {VOLUME}", "bad_argument", "neither a PATH"),
+    ({"vote": "stopped"}, "repair", None, "^start corosync-qdevice$"), ({"vote": "stopped"}, "update", None, "^start corosync-qdevice$"),
+    ({"vote": "Connect failed"}, "repair", None, "^$"),
     ({}, "grow", "refused", "this command on a"), (ACTIVE, "grow", None, "from 300 MiB to 320 MiB"),
     (ACTIVE | {"report": {"disk_size": 300 << 20}}, "grow", None, "^$"), (ACTIVE | {"report": None}, "grow", "refused", "unknown"),
     ({}, "update", None, "^$"), ({"report": None}, "update", None, "^start the monitor again"),
@@ -98,6 +107,8 @@ class Commands(PairTest):
               metadata="8:0:0:0:1:1:0:1:0:0:0", fences="ab", report=(), vote=None, checked=0, pin=None):
         """only: the server that DRBD's constraint allows. fences: those that can be fenced. report: of a's monitor. pin: attributes of a
         move's constraint."""
+        if vote:
+            self.stand_in("systemctl", f"exit {3 if vote == 'stopped' else 0}")
         connection, roles, disks = (drbd or "- - -").split()
         reports = {"b": {}} | ({} if report is None else {"a": {"disk_size": SIZE, "disk": "UpToDate", **dict(report)}})
         constraint = f'<rsc_location><rule><expression id="drbd-fence-by-handler" value="{only}"/></rule></rsc_location>' if only else ""
@@ -145,6 +156,11 @@ class Commands(PairTest):
     def test_ending_maintenance_on_the_wrong_server(self):
         self.state(**ACTIVE, a='online="true" standby="true"')
         self.assertIn("holdfast pair maintenance off a", self.pair("maintenance off").out)
+
+    def test_maintenance_warns_about_the_third_machine(self):
+        for vote in None, "Connected":
+            self.state(vote=vote)
+            self.assertEqual("do not restart the third machine" in self.pair("maintenance on --dry-run").out, bool(vote))
 
     def test_a_failed_switch_leaves_no_constraint(self):
         self.state()

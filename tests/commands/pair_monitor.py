@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How the monitors of two servers probe the hosts, and agree on which is better connected."""
+"""How the monitors of two servers probe the hosts, and agree on which is better connected; and which shells a move ends."""
 import importlib
+import os
 import pathlib
+import pty
 import random
+import signal
 import subprocess
 import sys
 import tempfile
@@ -14,6 +17,7 @@ from pair_fixture import TOP
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(TOP / "conf/pair"))
 monitor = importlib.import_module("monitor")
+hangup = importlib.import_module("hangup")
 
 
 def server(name, published, reach):
@@ -22,9 +26,9 @@ def server(name, published, reach):
     while True:
         peer = monitor.Report.decode(published[1 - name]) if 1 - name in published else None
         yield own.lead
-        own.reach = [reach[name]]
+        own.reach = [reach[name], reach[name], 1]
         yield own.lead
-        monitor.compare(own, peer)
+        monitor.compare(own, peer, True)
         published[name] = own.encode()
         yield own.lead
 
@@ -60,6 +64,79 @@ class Monitor(CommandTest):
         monitor.Cluster.return_value.configure_mock(peer="b", **{"replica.state.return_value.disk": "Diskless"})
         monitor.system.interfaces.return_value = [mock.Mock(ip="10.77.1.11")]
         monitor.system.device_size.return_value = monitor.time.monotonic.return_value = 0
+        return peer
+
+    def preferences(self, peer_reach, carrier, seconds):
+        """The seconds in which the standby attracts the service. carrier(second): the changes of its link, which is up if they are even."""
+        peer, link, found = self.isolate(), mock.Mock(), []
+        peer.hosts, peer.reach = {"10.77.1.13": 0, "10.77.1.14": 1}, peer_reach
+        standby = monitor.Monitor("holdfast", "")
+        standby.could_serve = True
+        self.enterContext(mock.patch.object(monitor, "syslog"))
+        for now in range(0, seconds, 2):
+            monitor.time.monotonic.return_value, down = now, carrier(now) % 2
+            monitor.neighbors.carrier_changes.return_value = {link.name: carrier(now)}
+            monitor.neighbors.storage_links.return_value = [] if down else [link]
+            monitor.neighbors.reached.return_value = [] if down else list(peer.hosts)
+            peer.echo = standby.report.lead
+            standby.probe()
+            found += [now] if standby.preferred else []
+        return found
+
+    def test_only_a_lost_carrier_is_confirmed_at_once(self):
+        self.assertEqual(self.preferences([0, 0, 0], lambda now: 0, 6), [0, 2, 4])
+        self.assertEqual(self.preferences([0, 0, 1], lambda now: 0, 6), [4])
+
+    def test_a_flapping_carrier_does_not_attract_the_service(self):
+        self.assertEqual(self.preferences([0, 0, 0], lambda now: 1 + now // 10, 100), [])
+        self.assertEqual(self.preferences([1, 1, 1], lambda now: now // 4 * 2, 60), [], "flaps between two probes")
+        self.assertEqual(self.preferences([1, 1, 1], lambda now: 1 + now // 30, 300), list(range(50, 60, 2)))
+
+    def test_the_hold_down_ends(self):
+        for peer_reach, end in ([0, 0, 0], 70), ([1, 1, 1], 130):
+            self.assertEqual(self.preferences(peer_reach, lambda now: min(1 + now // 10, 6), end + 2), [end])
+        carriers = monitor.Carriers()
+        for now in (*range(100), 4000):
+            carriers.update({"eth1": now}, now)
+        self.assertTrue(carriers.steady(4020, False))
+
+    def test_the_standby_watches_the_floating_address_right_after_a_move(self):
+        self.isolate().serving = False
+        monitor.Cluster.return_value.parameters.return_value = [{"ip": "10.77.1.100"}]
+        monitor.Monitor("holdfast", "").probe()
+        monitor.neighbors.reached.assert_called_with(["10.77.1.100"], mock.ANY)
+
+    def test_a_stopped_qdevice_is_started(self):
+        self.isolate()
+        self.enterContext(mock.patch.multiple(monitor, **dict.fromkeys(("status", "record_growth", "syslog"), mock.DEFAULT)))
+        for monitor.Cluster.return_value.qdevice_is_stopped.return_value in True, False:
+            monitor.Monitor("holdfast", "").check()
+            monitor.system.succeeds.assert_called_once_with(*monitor.START_QDEVICE, "--no-block")
+
+    def test_a_move_ends_only_the_shells_in_the_volume(self):
+        top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        (top / "cib").write_text(f"""<cib><configuration><resources><group><primitive id="volume" type="Filesystem"><instance_attributes>
+            <nvpair name="directory" value="{top}/v"/></instance_attributes></primitive><primitive id="target"/></group></resources>
+            </configuration></cib>""")
+        self.enterContext(mock.patch.multiple(hangup, CIB=top / "cib", ask=mock.DEFAULT, syslog=mock.DEFAULT, GRACE_S=0))
+
+        def start(directory, hup, *options):
+            (top / directory).mkdir(parents=True, exist_ok=True)
+            _, terminal = (self.enterContext(os.fdopen(fd)) for fd in pty.openpty())
+            process = self.enterContext(subprocess.Popen(["setsid", *options, "env", f"--{hup}-signal=HUP", "sh", "-c", "echo; read x"],
+                                                         cwd=top / directory, stdin=terminal, stdout=subprocess.PIPE))
+            self.addCleanup(process.kill)
+            process.stdout.readline()
+            return process
+
+        for node, expected in (hangup.HOSTNAME, "TERM TERM TERM TERM"), ("the other", "HUP KILL TERM TERM"):
+            hangup.ask.return_value = f"""<r><revised_cluster_status><resources><resource id="volume" failed="false"><node name="{node}"/>
+                </resource></resources></revised_cluster_status></r>"""
+            processes = start("v", "default", "-c"), start("v/d", "ignore", "-c"), start("v2", "default", "-c"), start("v", "default")
+            hangup.main("target")
+            for process in processes:
+                process.terminate()
+            self.assertEqual(" ".join(signal.Signals(-process.wait(HANG_S)).name[3:] for process in processes), expected)
 
     def test_the_report(self):
         self.isolate()
@@ -107,7 +184,7 @@ class Monitor(CommandTest):
             ip link add near up type veth peer far netns host
             ip address add 10.77.1.11/24 dev near; ip address add fd77::11/64 dev near nodad
             ip -n host address add 10.77.1.13/24 dev far; ip -n host address add fd77::13/64 dev far nodad
-            {sys.executable} -Bc "$0" 0 10.77.1.13
+            {sys.executable} -Bc "$0" 9999 10.77.1.13
             ip -n host link set far up; ip route add 10.77.9.0/24 via 10.77.1.13
             {sys.executable} -Bc "$0" 60 10.77.1.13 fd77::13 10.77.9.1
             {sys.executable} -Bc "$0" 1 10.77.1.14 fd77::14 10.77.8.1"""

@@ -6,7 +6,8 @@
 
 static int exec_command(const char *verb, const struct cli_args *args)
 {
-	static const char *const options[] = { "dry-run", "force", "accept-data-loss", "join" };
+	static const char *const options[] = { "dry-run", "force", "accept-data-loss", "join",
+					       "use-this-copy" };
 	enum { OPTIONS = sizeof(options) / sizeof(options[0]), FIXED = 4 };
 	const char *words[2 * (FIXED + OPTIONS + CLI_ARGS_MAX) + 1] = {
 		"command", verb, "socket", args->socket, "version", HOLDFAST_VERSION
