@@ -115,7 +115,8 @@ class Sweep:
             return
         error = done.json()["error"]
         self.assertTrue(error["message"] and "standard error says why" not in error["message"], error)
-        self.assertTrue(done.status != 2 or error["code"] == "bad_argument", done)
+        # The status 1 of the doctor means that a check has failed.
+        self.assertTrue(done.status != 2 or name == "doctor" or error["code"] == "bad_argument", done)
 
     def sweep(self, name, words, options):
         self.before = self.state()

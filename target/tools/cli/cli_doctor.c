@@ -196,7 +196,12 @@ static int test_own_lun(struct doctor_line *l)
 	int status;
 
 	if (!login) {
-		cli_print_error(&e);
+		if (e.details)
+			cli_print_lines(e.message);
+		else
+			(void)fprintf(stderr, "holdfast: %s\n", e.message);
+		cli_print_lines(e.advice ?: "");
+		cli_error_keep(&e);
 		txn_error_free(&e);
 		return EXIT_USAGE;
 	}
