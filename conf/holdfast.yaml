@@ -176,6 +176,10 @@ targets:
 #        t10_id: "00010001"
 #        vendor: IET
 #        product: VIRTUAL-DISK
+#        max_transfer: 8M               # max_transfer to max_write_same: keep the limits that its hosts know
+#        optimal_transfer: 8M
+#        max_unmap: 4G
+#        max_write_same: 4G
 #        reserve6: on                   # support RESERVE(6) and RELEASE(6); off for a witness
 #        copy_offload: on               # ODX and EXTENDED COPY; never for a witness
 #        preallocate: off               # on for a witness

@@ -45,6 +45,7 @@ uint8_t vpd_threshold_exponent(const struct lu_value *v);
 
 /* The minimum and the optimal I/O size in VPD page B0h. These and the physical block are bytes. */
 uint32_t vpd_minimum_io(const struct io_caps *caps, uint32_t physical);
-uint32_t vpd_optimal_io(const struct io_caps *caps, uint32_t physical);
+uint32_t vpd_optimal_io(const struct lu_limits *limits, const struct io_caps *caps,
+			uint32_t physical);
 
 #endif

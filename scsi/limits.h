@@ -27,6 +27,11 @@ enum {
 	 * and reads 7 MiB at once.
 	 */
 	SCSI_READ_MAX = 8 << 20,
+	/*
+	 * Replaces both for a LU that came from another target (lu_migrated()). Linux's iscsi_tcp
+	 * sends at most 65,535 sectors, whatever a target reports.
+	 */
+	SCSI_MIGRATED_XFER_MAX = 32 << 20,
 	/* Largest parameter list taken from an initiator (PR OUT with SPEC_I_PT is the longest). */
 	SCSI_PARAM_MAX = 64 << 10,
 	/*

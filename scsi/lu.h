@@ -41,6 +41,17 @@ enum lu_type {
 };
 
 /*
+ * Fields of VPD B0h that hosts know from another target, in bytes; 0: our own value. They must not
+ * shrink: a dm-multipath map keeps its limits when its paths read theirs again, and then fails
+ * every path that refuses one of its requests.
+ */
+struct lu_limits {
+	uint32_t max_transfer;
+	uint32_t optimal_transfer; /* 0 with max_transfer: none is reported */
+	uint64_t max_unmap, max_write_same;
+};
+
+/*
  * The identity of a LU. It does not change while the LU is configured. But uuid, naa and serial of
  * a new disk are known only when its disk or saved state has been read: until then they are empty.
  */
@@ -58,6 +69,7 @@ struct lu_ident {
 	char vendor[LU_VENDOR_LEN + 1];
 	char product[LU_PRODUCT_LEN + 1];
 	char t10_id[LU_T10_ID_MAX + 1]; /* "": the serial is used */
+	struct lu_limits limits;
 };
 
 /* Mode parameters that can change (SPC-4 7.5, SBC-3 6.5). */
@@ -154,6 +166,29 @@ static inline bool lu_manual(const struct lu_value *v)
 static inline uint64_t lu_blocks(const struct lu_value *v)
 {
 	return v->caps.size / v->block_size;
+}
+
+/*
+ * Whether hosts may still apply the limits of another target. Imports by 0.5.0 and earlier have
+ * only the vendor.
+ */
+static inline bool lu_migrated(const struct lu_ident *id)
+{
+	return id->limits.max_transfer || id->vendor[0];
+}
+
+/* Bytes that one command may transfer, where our own limit for it is `own`. */
+static inline uint32_t lu_transfer_max(const struct lu_ident *id, uint32_t own)
+{
+	return lu_migrated(id) ? SCSI_MIGRATED_XFER_MAX : own;
+}
+
+/* MAXIMUM WRITE SAME LENGTH in blocks. */
+static inline uint64_t lu_write_same_max(const struct lu_value *v)
+{
+	const uint64_t blocks = v->id->limits.max_write_same / v->block_size;
+
+	return blocks > WRITE_SAME_BLOCKS_MAX ? blocks : WRITE_SAME_BLOCKS_MAX;
 }
 
 /* Whether the LU is thin: LBPME in READ CAPACITY(16), VPD B2h, UNMAP supported. */

@@ -40,7 +40,7 @@ enum scsi_next plan_read(struct scsi_cmd *c, const struct lu_value *v, enum scsi
 
 	switch (ev) {
 	case SCSI_EV_ARRIVED:
-		if (!transfer_fits(c, v, SCSI_READ_MAX))
+		if (!transfer_fits(c, v, lu_transfer_max(v->id, SCSI_READ_MAX)))
 			return SCSI_COMPLETE;
 		c->want = c->nblocks * v->block_size;
 		if (c->want && !c->dir_in && c->edtl)
@@ -73,7 +73,7 @@ enum scsi_next plan_write(struct scsi_cmd *c, const struct lu_value *v, enum scs
 	switch (ev) {
 	case SCSI_EV_ARRIVED:
 		c->fua = cdb_fua(c);
-		if (!transfer_fits(c, v, SCSI_XFER_MAX) ||
+		if (!transfer_fits(c, v, lu_transfer_max(v->id, SCSI_XFER_MAX)) ||
 		    !medium_take(c, v, c->nblocks * v->block_size))
 			return SCSI_COMPLETE;
 		return c->need_out ? SCSI_GATHER : scsi_good(c);
@@ -156,7 +156,7 @@ enum scsi_next plan_orwrite(struct scsi_cmd *c, const struct lu_value *v, enum s
 	switch (ev) {
 	case SCSI_EV_ARRIVED:
 		c->fua = cdb_fua(c);
-		if (!transfer_fits(c, v, SCSI_XFER_MAX) ||
+		if (!transfer_fits(c, v, lu_transfer_max(v->id, SCSI_XFER_MAX)) ||
 		    !medium_take(c, v, c->nblocks * v->block_size))
 			return SCSI_COMPLETE;
 		c->need_scratch = c->need_out < IO_UNIT_MAX ? c->need_out : IO_UNIT_MAX;

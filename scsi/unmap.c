@@ -44,7 +44,8 @@ static bool unmap_valid(struct scsi_cmd *c, const struct lu_value *v)
 		scsi_fail(c, sense_field(SENSE_INVALID_FIELD_PARAM, false, 2, -1));
 		return false;
 	}
-	if (n > UNMAP_DESCRIPTORS_MAX) {
+	/* tgt reports no limit. PARAMETER LIST LENGTH allows 4,095. */
+	if (n > UNMAP_DESCRIPTORS_MAX && !lu_migrated(v->id)) {
 		scsi_fail(c, sense_field(SENSE_INVALID_FIELD_PARAM, false, 2, -1));
 		return false;
 	}

@@ -22,7 +22,7 @@ static unsigned cdb_bytchk(const struct scsi_cmd *c)
 /* Refuses more than MAXIMUM TRANSFER LENGTH in VPD B0h. */
 static bool transfer_fits(struct scsi_cmd *c, const struct lu_value *v)
 {
-	if (c->nblocks <= SCSI_XFER_MAX / v->block_size)
+	if (c->nblocks <= lu_transfer_max(v->id, SCSI_XFER_MAX) / v->block_size)
 		return true;
 	scsi_bad_cdb(c, medium_length_byte(c), -1);
 	return false;

@@ -184,10 +184,13 @@ uint32_t vpd_minimum_io(const struct io_caps *caps, uint32_t physical)
  * Linux 6.1 sends no longer commands than this. So it is not the stripe itself if that is short,
  * but as many whole stripes as fill our own unit.
  */
-uint32_t vpd_optimal_io(const struct io_caps *caps, uint32_t physical)
+uint32_t vpd_optimal_io(const struct lu_limits *limits, const struct io_caps *caps,
+			uint32_t physical)
 {
 	const uint32_t stripe = caps->io_opt;
 
+	if (limits->optimal_transfer || limits->max_transfer)
+		return limits->optimal_transfer;
 	if (!stripe || stripe % vpd_minimum_io(caps, physical))
 		return IO_UNIT_MAX;
 	return (IO_UNIT_MAX + stripe - 1) / stripe * stripe;
@@ -203,15 +206,15 @@ static void vpd_b0_limits(const struct scsi_cmd *c, const struct lu_value *v, st
 	wcur_u8(w, CAW_BLOCKS_MAX);
 	/* OPTIMAL TRANSFER LENGTH GRANULARITY, MAXIMUM and OPTIMAL TRANSFER LENGTH */
 	wcur_be16(w, (uint16_t)blocks_of(v, vpd_minimum_io(&v->caps, physical)));
-	wcur_be32(w, blocks_of(v, SCSI_XFER_MAX));
-	wcur_be32(w, blocks_of(v, vpd_optimal_io(&v->caps, physical)));
+	wcur_be32(w, blocks_of(v, v->id->limits.max_transfer ?: SCSI_XFER_MAX));
+	wcur_be32(w, blocks_of(v, vpd_optimal_io(&v->id->limits, &v->caps, physical)));
 	wcur_be32(w, 0); /* MAXIMUM PREFETCH LENGTH: no limit */
-	wcur_be32(w, thin ? blocks_of(v, UNMAP_MAX) : 0);
+	wcur_be32(w, thin ? blocks_of(v, v->id->limits.max_unmap ?: UNMAP_MAX) : 0);
 	wcur_be32(w, thin ? UNMAP_DESCRIPTORS_MAX : 0);
 	wcur_be32(w, thin ? lu_unmap_granularity(v) : 0);
 	/* UGAVALID and UNMAP GRANULARITY ALIGNMENT */
 	wcur_be32(w, thin ? 0x80000000 | blocks_of(v, v->caps.discard_alignment) : 0);
-	wcur_be64(w, WRITE_SAME_BLOCKS_MAX);
+	wcur_be64(w, lu_write_same_max(v));
 	/*
 	 * Atomic writes may start and end at any block and have no inner boundaries (SBC-4 4.29).
 	 */

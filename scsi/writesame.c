@@ -33,7 +33,7 @@ static enum scsi_next write_same_start(struct scsi_cmd *c, const struct lu_value
 		return scsi_bad_cdb(c, 1, 3);
 	if (!c->nblocks) /* WSNZ=0: to the end of the LU (SBC-3 5.44) */
 		c->nblocks = lu_blocks(v) - c->lba;
-	if (c->nblocks > WRITE_SAME_BLOCKS_MAX)
+	if (c->nblocks > lu_write_same_max(v))
 		return scsi_bad_cdb(c, medium_length_byte(c), -1);
 	if (!c->nblocks)
 		return scsi_good(c);

@@ -101,6 +101,9 @@ struct config_lun {
 	char t10_id[LU_T10_ID_MAX + 1];
 	char vendor[LU_VENDOR_LEN + 1];
 	char product[LU_PRODUCT_LEN + 1];
+	/* As in struct lu_limits: bytes; 0 if not given. */
+	uint32_t max_transfer, optimal_transfer;
+	uint64_t max_unmap, max_write_same;
 	bool reserve6; /* default: on for data, off for a witness */
 	/* Default: on. Always off for a witness, and for an optical or zoned disk. */
 	bool copy_offload;

@@ -254,6 +254,23 @@ static void lun_rate(struct check *k, const yaml_node_t *map, const struct confi
 		check_burst(k, map);
 }
 
+static void lun_transfers(struct check *k, const yaml_node_t *map, const struct config_lun *l)
+{
+	const uint32_t max = l->max_transfer ?: SCSI_XFER_MAX;
+	struct reader *r = k->r;
+
+	/* A command that exceeds a session's share would get TASK SET FULL for ever. */
+	if (reader_good(r, map, "max_transfer") && max > k->c->limits.buffers / 4)
+		reader_error_key(r, map, "max_transfer",
+				 "found %u bytes (expected at most a quarter of limits.buffers)",
+				 max);
+	if (reader_good(r, map, "optimal_transfer") &&
+	    (l->optimal_transfer > max || l->optimal_transfer % l->block_size))
+		reader_error_key(r, map, "optimal_transfer",
+				 "found %u bytes (expected whole blocks, at most max_transfer, %u)",
+				 l->optimal_transfer, max);
+}
+
 static void lun_blocks(struct check *k, const yaml_node_t *map, const struct config_lun *l)
 {
 	struct reader *r = k->r;
@@ -270,6 +287,7 @@ static void lun_blocks(struct check *k, const yaml_node_t *map, const struct con
 		reader_error_key(r, map, "physical_block_size",
 				 "found %u (expected a power of two, not less than block_size, %u)",
 				 l->physical_block_size, l->block_size);
+	lun_transfers(k, map, l);
 }
 
 /* Opens the filters over a null backend, so that they report their own errors. */

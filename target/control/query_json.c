@@ -590,7 +590,7 @@ static json_t *lu_json(const struct query_lu *q)
 	json_put_int(o, "block_size", q->block_size);
 	json_put_int(o, "physical_block_size", physical);
 	json_put_int(o, "minimum_io_size", vpd_minimum_io(&q->caps, physical));
-	json_put_int(o, "optimal_io_size", vpd_optimal_io(&q->caps, physical));
+	json_put_int(o, "optimal_io_size", vpd_optimal_io(&lu->id.limits, &q->caps, physical));
 	json_put_bool(o, "rotational", q->caps.rotational);
 	put_identity(o, lu_known(lu));
 	json_put_string(o, "backend", l ? l->backend : NULL);

@@ -8,7 +8,8 @@
 #include "target/loop/huge_buf.h"
 #include "target/loop/reactor.h"
 
-enum { CLASSES = 13 }; /* 4 KiB << 0 .. 12 */
+enum { CLASSES = 14 };
+_Static_assert(BUF_MIN << (CLASSES - 1) == BUF_MAX, "one class for each size");
 enum { HUGE_KEEP_MS = 500 };
 
 /* How many free buffers of one size a pool keeps: enough for a busy turn. */

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { BUF_MIN = 4096, BUF_MAX = 16 << 20 };
+enum { BUF_MIN = 4096, BUF_MAX = 32 << 20 };
 
 struct buf {
 	struct buf *next;

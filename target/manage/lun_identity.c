@@ -59,6 +59,10 @@ void lun_ident_make(struct lu_ident *id, const struct config_lun *l)
 	memcpy(id->t10_id, l->t10_id, sizeof(id->t10_id));
 	memcpy(id->vendor, l->vendor, sizeof(id->vendor));
 	memcpy(id->product, l->product, sizeof(id->product));
+	id->limits = (struct lu_limits){ .max_transfer = l->max_transfer,
+					 .optimal_transfer = l->optimal_transfer,
+					 .max_unmap = l->max_unmap,
+					 .max_write_same = l->max_write_same };
 }
 
 void opening_set_identity(struct opening *o, const uint8_t uuid[16])

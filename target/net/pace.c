@@ -21,7 +21,7 @@ enum {
 	OVERDUE_MS = 20000,
 	LOOK_US = 100000, /* look at least so often whether the limits have changed */
 	/* VERIFY may cover the whole disk. Then it counts as this. */
-	BYTES_MAX = 16 << 20,
+	BYTES_MAX = SCSI_MIGRATED_XFER_MAX,
 	OPCODE_WRITE_SAME_10 = 0x41,
 	OPCODE_WRITE_SAME_16 = 0x93,
 	WRITE_SAME_UNMAP = 0x08,
@@ -74,8 +74,9 @@ static bool cost_of(const struct task *t, uint64_t cost[RATE_KINDS])
 	bytes = c.nblocks * v->block_size;
 	if (c.cdb[0] != OPCODE_WRITE_SAME_10 && c.cdb[0] != OPCODE_WRITE_SAME_16)
 		cost[RATE_BYTES] = bytes < BYTES_MAX ? bytes : BYTES_MAX;
-	else if (c.nblocks <= WRITE_SAME_BLOCKS_MAX && !writes_zeroes(t, v->block_size))
-		cost[RATE_BYTES] = bytes;
+	else if (c.nblocks <= lu_write_same_max(v) && !writes_zeroes(t, v->block_size))
+		/* rate.c multiplies it by 10^9. */
+		cost[RATE_BYTES] = bytes < 16ULL << 30 ? bytes : 16ULL << 30;
 	return true;
 }
 

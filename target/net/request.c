@@ -81,12 +81,23 @@ static bool beyond_share(const struct task *t)
 	       t->cmd.scsi.cdb[0] == OPCODE_PR_OUT;
 }
 
+/* Bytes of the buffer for data-out, which must hold all that the command can accept. */
+static uint32_t data_out_room(const struct task *t)
+{
+	const uint32_t edtl = t->cmd.scsi.edtl;
+	uint32_t max = SCSI_XFER_MAX;
+
+	if (edtl > max && t->cmd.gate)
+		max = lu_transfer_max(&t->cmd.gate->view->lu->id, max);
+	return edtl < max ? edtl : max;
+}
+
 static void plan_data_out(struct conn *c, struct task *t)
 {
 	const struct bhs *h = (const struct bhs *)c->rx.hdr;
 	const struct iscsi_params *p = &c->session->params;
 	uint32_t first = p->first_burst < t->cmd.scsi.edtl ? p->first_burst : t->cmd.scsi.edtl;
-	uint32_t room = t->cmd.scsi.edtl < SCSI_XFER_MAX ? t->cmd.scsi.edtl : SCSI_XFER_MAX;
+	uint32_t room = data_out_room(t);
 
 	t->out.unsol_open = t->cmd.scsi.dir_out && !(h->flags & PDU_FINAL);
 	t->out.unsol_end = first;

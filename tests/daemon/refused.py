@@ -35,7 +35,7 @@ CHANGES = {
     "filters": ("none", "no filter"),
     "origin": ("a/b", "expected"),
     "cloning": ("a/b", "expected"),
-    **{key: ("x" * 40, "expected") for key in ("vendor", "product")},
+    **{key: ("x" * 40, "expected") for key in ("vendor", "product", "max_transfer", "optimal_transfer", "max_unmap", "max_write_same")},
     **{key: ("/x" if key == "ceph_conf" else "qcow", "has no meaning")
        for key in ("handler", "config", "backing_dir", "pool", "namespace", "image", "ceph_conf", "user")},
     **{key: ("maybe", "expected") for key in ("write_cache", "readonly", "reserve6", "copy_offload", "online", "on_full", "iops",

@@ -706,6 +706,34 @@ static void test_write_residuals(void)
 	daemon_stop();
 }
 
+/* Linux's longest commands, on a LUN as 0.5.0 has imported it. */
+static void test_migrated(void)
+{
+	enum { BLOCKS = 65535 };
+	static uint8_t data[BLOCKS * BLOCK];
+	struct wire *w;
+	struct io io;
+
+	daemon_start(NULL,
+		     "      - {lun: 0, name: old, backend: memory, size: 64M, vendor: LIO-ORG}\n",
+		     NULL);
+	w = wire_open(&(struct login_opts){ .keys = "InitialR2T=No\n" }, 1);
+	fill_blocks(data, 1, BLOCKS, 5);
+	io_write(&io, 0, 1, BLOCKS, data);
+	CU_ASSERT(io_good(w, &io));
+	memset(data, 0, sizeof(data));
+	io_read(&io, 0, 1, BLOCKS, data);
+	CU_ASSERT(io_good(w, &io) && same_blocks(data, 1, BLOCKS, 5));
+	/* WRITE(16) of one block more than 32 MiB. */
+	io_write(&io, 0, 0, BLOCKS, data);
+	memcpy(io.cdb, (const uint8_t[16]){ 0x8a, [11] = 1, [13] = 1 }, 16);
+	io.edtl = 65537 * BLOCK;
+	CU_ASSERT(io_run(w, &io));
+	CU_ASSERT_EQUAL(io_asc(&io), 0x2400);
+	wire_close(w);
+	daemon_stop();
+}
+
 /*
  * A transfer above MAXIMUM TRANSFER LENGTH in VPD B0h is refused before any data moves, so an EDTL
  * of gigabytes costs no memory.
@@ -860,5 +888,5 @@ UNIT_MAIN("daemon data", UNIT(test_ways), UNIT(test_framing), UNIT(test_data_in_
 	  UNIT(test_beyond_r2t), UNIT(test_short_of_r2t), UNIT(test_no_final),
 	  UNIT(test_short_unsolicited), UNIT(test_unexpected_data), UNIT(test_beyond_first_burst),
 	  UNIT(test_dead_tags), UNIT(test_read_residuals), UNIT(test_write_residuals),
-	  UNIT(test_too_long), UNIT(test_directions), UNIT(test_failed_told),
+	  UNIT(test_migrated), UNIT(test_too_long), UNIT(test_directions), UNIT(test_failed_told),
 	  UNIT(test_reads_wait_for_socket))

@@ -492,6 +492,14 @@ static void test_shown(void)
 	bad(LUN "path: a, vendor: \"\\u00e4\"}\n",
 	    "t.yaml:4: targets[0].luns[0].vendor: found \"\xc3\xa4\" (expected ASCII, 1 to 8 "
 	    "bytes)\n");
+	config_free(good(
+		LUN "path: a, max_transfer: 8M, optimal_transfer: 8M}\nlimits: {buffers: 32M}\n"));
+	bad(LUN "path: a, max_transfer: 8M}\nlimits: {buffers: 31M}\n",
+	    "t.yaml:4: targets[0].luns[0].max_transfer: found 8388608 bytes (expected at most a "
+	    "quarter of limits.buffers)\n");
+	bad(LUN "path: a, optimal_transfer: 8M}\n",
+	    "t.yaml:4: targets[0].luns[0].optimal_transfer: found 8388608 bytes (expected whole "
+	    "blocks, at most max_transfer, 4194304)\n");
 	bad(LUN "path: a, product: \" x\"}\n",
 	    "t.yaml:4: targets[0].luns[0].product: found \" x\" (expected ASCII, 1 to 16 "
 	    "bytes)\n");

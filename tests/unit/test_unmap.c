@@ -227,6 +227,25 @@ static void test_write_same_refused(void)
 	END();
 }
 
+static void test_migrated(void)
+{
+	static uint8_t longest[8 + 4095 * 16] = { B2(sizeof(longest) - 2), B2(4095 * 16) };
+
+	BEGIN();
+	strcpy(w.id.vendor, "IET");
+	longest[sizeof(longest) - 5] = 8;
+	TRACE(&w, OUT, sizeof(longest), longest, "gather 65528; discard 0+4096; GOOD want=65528",
+	      0x42, 0, B4(0), 0, B2(sizeof(longest)), 0);
+	w.v.caps.size = 1ull << 40;
+	w.id.limits.max_write_same = 1 << 30;
+	TRACE(&w, NONE, 0, NULL, "CHECK 5/24/00 cdb:10", 0x93, 1, B8(0), B4(2097153), 0, 0);
+	w.fail_io = 1;
+	w.fail_err = -ENOSPC;
+	TRACE(&w, NONE, 0, NULL, "zero 0+16777216; CHECK 7/27/07", 0x93, 1, B8(0), B4(2097152), 0,
+	      0);
+	END();
+}
+
 /* One descriptor of the last answer. */
 static bool desc_is(unsigned i, uint64_t lba, uint32_t n, uint8_t status)
 {
@@ -377,8 +396,9 @@ static void test_get_lba_status_ragged(void)
 	END();
 }
 
-UNIT_MAIN("unmap", UNIT(test_unmap), UNIT(test_unmap_range), UNIT(test_unmap_lengths),
-	  UNIT(test_unmap_units), UNIT(test_write_same), UNIT(test_write_same_to_the_end),
-	  UNIT(test_write_same_refused), UNIT(test_get_lba_status), UNIT(test_get_lba_status_range),
+UNIT_MAIN("unmap", UNIT(test_migrated), UNIT(test_unmap), UNIT(test_unmap_range),
+	  UNIT(test_unmap_lengths), UNIT(test_unmap_units), UNIT(test_write_same),
+	  UNIT(test_write_same_to_the_end), UNIT(test_write_same_refused),
+	  UNIT(test_get_lba_status), UNIT(test_get_lba_status_range),
 	  UNIT(test_get_lba_status_slabs), UNIT(test_late), UNIT(test_get_lba_status_all_mapped),
 	  UNIT(test_get_lba_status_ragged))

@@ -226,6 +226,23 @@ static void test_limits_of_raid(void)
 	lu_world_fini(&w);
 }
 
+static void test_limits_migrated(void)
+{
+	struct lu_world w;
+
+	lu_world_init(&w);
+	w.id.limits = (struct lu_limits){ 16 << 20, 8 << 20, 4ULL << 30, 32ULL << 30 };
+	page(&w, 0xb0);
+	CU_ASSERT_EQUAL(get_be32(w.in + 8), 32768);
+	CU_ASSERT_EQUAL(get_be32(w.in + 12), 16384);
+	CU_ASSERT_EQUAL(get_be32(w.in + 20), 1 << 23);
+	CU_ASSERT_EQUAL(get_be64(w.in + 36), 1 << 26);
+	w.id.limits.optimal_transfer = 0;
+	page(&w, 0xb0);
+	CU_ASSERT_EQUAL(get_be32(w.in + 12), 0);
+	lu_world_fini(&w);
+}
+
 static void test_limits_thin(void)
 {
 	struct lu_world w;
@@ -302,5 +319,6 @@ static void test_rotation_rate_is_told(void)
 
 UNIT_MAIN("vpd", UNIT(test_list_is_sorted_and_true), UNIT(test_truncation_keeps_page_length),
 	  UNIT(test_serial), UNIT(test_unknown), UNIT(test_identification),
-	  UNIT(test_longest_names), UNIT(test_extended_and_policy), UNIT(test_limits_thin),
-	  UNIT(test_limits_of_raid), UNIT(test_provisioning), UNIT(test_rotation_rate_is_told))
+	  UNIT(test_longest_names), UNIT(test_extended_and_policy), UNIT(test_limits_migrated),
+	  UNIT(test_limits_thin), UNIT(test_limits_of_raid), UNIT(test_provisioning),
+	  UNIT(test_rotation_rate_is_told))
