@@ -715,6 +715,20 @@ also have mode 0640 and that user's primary group.
 	The product identification in INQUIRY data, 1 to 16 ASCII characters. Default:
 	VIRTUAL-DISK, WITNESS for a witness.
 
+*max_transfer:* _SIZE_
+	The maximum transfer length in VPD page B0h, 4M to 32M, at most a quarter of *buffers*.
+	This key and the next three keep the limits of a migrated disk. Lower or remove them only
+	while its hosts are logged out. A LUN with this key or *vendor* accepts 32M. Default: 4M.
+
+*optimal_transfer:* _SIZE_
+	1M to 32M, at most *max_transfer*. Default: automatic, none with max_transfer.
+
+*max_unmap:* _SIZE_
+	The longest UNMAP, 256M to 32G. Default: 256M.
+
+*max_write_same:* _SIZE_
+	Raises the limit of WRITE SAME, 64M to 32G. Default: 131072 blocks.
+
 *reserve6:* _SWITCH_
 	Support SCSI-2 reservations: RESERVE(6) and RELEASE(6). Default: on for data, off for a
 	witness.
