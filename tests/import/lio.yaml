@@ -1,7 +1,7 @@
 # Made by 'holdfast import lio' from tests/import/lio.json
 # This file contains secrets: it must have mode 0600.
 # tests/import/lio.json: targets[3]: naa.5001405f0c0ffee0 is left out: its fabric is loopback, not iscsi
-# tests/import/lio.json: hosts will see Holdfast's own product revision, transfer limits and port numbers, and the backend's rotation rate and thin provisioning (UNMAP). Persistent reservations are not carried over
+# tests/import/lio.json: hosts will see Holdfast's own product revision, port numbers and ALUA groups, and the backend's rotation rate and thin provisioning (UNMAP). Persistent reservations are not carried over
 
 import_incomplete: on # remove this line when you have dealt with the remarks
 discovery_auth:
@@ -46,6 +46,8 @@ targets:
         t10_id: "csv1:8d1b1c0e-3f5a-4a0c-9c55-0c3f1c2a7b61"
         vendor: LIO-ORG
         product: csv1
+        max_transfer: "8M"
+        optimal_transfer: "8M"
       - lun: 11
         name: csv2
         path: /dev/disk/by-id/wwn-0x5000c500a1b2c3d4
@@ -56,6 +58,7 @@ targets:
         t10_id: "IBLOCK:F00DFACE-0001-0002-0003-000000000004"
         vendor: LIO-ORG
         product: IBLOCK
+        max_transfer: "32M"
         readonly: on
   # tests/import/lio.json: targets[1].tpgs[0].luns[0]: cannot ask the device for its physical block size: hosts will see 4096 bytes, unless you set physical_block_size
   # tests/import/lio.json: targets[1].tpgs[0].luns[0]: cannot ask the device whether it has a write cache: write_cache is off, which is safe. If hosts know one ('write back' in /sys/class/scsi_disk/*/cache_type), remove that line: it is faster
@@ -73,6 +76,7 @@ targets:
         t10_id: "IBLOCK:15015015-0150-4150-8150-150150150150"
         vendor: LIO-ORG
         product: IBLOCK
+        max_transfer: "32M"
   # tests/import/lio.json: targets[2].tpgs[0].luns[1]: /backstores/pscsi/tape is left out: it passes SCSI commands to a device. If that is a disk, make a backstore 'block' of it: hosts then see another identity
   - name: "iqn.2003-01.org.linux-iscsi.san2.x8664:sn.web"
     portals: [portal1]
@@ -97,6 +101,8 @@ targets:
         t10_id: "shared:1ce1ce1c-0000-4000-8000-000000000001"
         vendor: LIO-ORG
         product: shared
+        max_transfer: "8M"
+        optimal_transfer: "8M"
       - lun: 2
         name: vm7
         backend: rbd
@@ -109,3 +115,7 @@ targets:
         t10_id: "77777777-0000-4000-8000-000000000000"
         vendor: LIO-ORG
         product: "TCMU device"
+        max_transfer: "4M"
+        optimal_transfer: "1M"
+        max_unmap: "4G"
+        max_write_same: "4G"

@@ -3,7 +3,7 @@
 # tests/import/tgt.conf:60: iqn.2014-03.com.example:san1.fast is left out: its driver is iser, not iscsi
 # tests/import/tgt.conf: it does not say where tgtd listens. Compare 'portals:' with 'tgtadm --lld iscsi --op show --mode portal', and keep group 1
 # tests/import/tgt.conf: LUN numbers, serials and NAA names are those that tgt gives when it starts with this file. If targets were changed since, compare them with 'tgtadm --lld iscsi --op show --mode target'
-# tests/import/tgt.conf: hosts will see Holdfast's own product revision and transfer limits, ALUA, the backend's rotation rate and thin provisioning (UNMAP), serials without tgt's leading blanks, no controller at LUN 0, and no second NAA name (scsi-33...). Persistent reservations are not carried over
+# tests/import/tgt.conf: hosts will see Holdfast's own product revision, ALUA, the backend's rotation rate and thin provisioning (UNMAP), serials without tgt's leading blanks, no controller at LUN 0, and no second NAA name (scsi-33...). Persistent reservations are not carried over
 # Targets behind '#' are not served. Do what the lines above them say, then remove the '#'.
 
 import_incomplete: on # remove this line when you have dealt with the remarks
@@ -29,6 +29,7 @@ targets:
 #        t10_id: "00010001"
 #        vendor: IET
 #        product: Scratch
+#        max_transfer: "32M"
 #      - lun: 4
 #        name: backup
 #        path: /dev/vg0/backup
@@ -37,6 +38,7 @@ targets:
 #        t10_id: isk-00c0ffee
 #        vendor: Example
 #        product: "Backup disk, lar"
+#        max_transfer: "32M"
 #      - lun: 7
 #        name: archive
 #        path: /dev/vg0/archive
@@ -47,6 +49,7 @@ targets:
 #        t10_id: "00010007"
 #        vendor: IET
 #        product: VIRTUAL-DISK
+#        max_transfer: "32M"
   # tests/import/tgt.conf:56: LUN 1: tgt-admin skips an image unless the whole target has 'bs-type rbd': check that hosts know this LUN, and its number
   # tests/import/tgt.conf:56: hosts know the image's object size as the physical block size, and will see 4096 bytes
   # tests/import/tgt.conf:56: LUN 1: hosts know a write cache, and will see none, because Ceph has stored each write when it ends
@@ -62,6 +65,7 @@ targets:
 #        t10_id: "00020001"
 #        vendor: IET
 #        product: VIRTUAL-DISK
+#        max_transfer: "32M"
   - name: "iqn.2014-03.com.example:san1.old-cluster"
     networks: ["10.77.1.0/24", "10.77.2.5"]
     luns:
@@ -73,6 +77,7 @@ targets:
         t10_id: "00040001"
         vendor: IET
         product: VIRTUAL-DISK
+        max_transfer: "32M"
   # tests/import/tgt.d/10-more.conf:2: cannot ask the device for its physical block size: hosts will see 4096 bytes, unless you set physical_block_size
   # tests/import/tgt.d/10-more.conf:2: LUN 1: tgt takes vendor, product, serial and block size from the device: add them as initiators see them. docs/moving.md has a command that prints them
 #  - name: "iqn.2014-03.com.example:san1.tape"
@@ -82,6 +87,7 @@ targets:
 #        path: /dev/sdc
 #        naa: "60000000000000000e00000000140001"
 #        t10_id: "00140001"
+#        max_transfer: "32M"
   # tests/import/tgt.d/10-more.conf:8: another user. Holdfast has one user for each target: give all hosts of this target the same one
 #  - name: "iqn.2014-03.com.example:san1.two-users"
 #    auth:
@@ -96,6 +102,7 @@ targets:
 #        t10_id: "00150001"
 #        vendor: IET
 #        product: VIRTUAL-DISK
+#        max_transfer: "32M"
   # tests/import/tgt.conf:19: tgt lets all hosts in if there is no initiator-address. Holdfast lets in only those that initiator-name lists
   # tests/import/tgt.conf:14: none of its files is on this machine: the LUN numbers are right if all were there when tgt started
   - name: "iqn.2014-03.com.example:san1.vmstore"
@@ -115,6 +122,7 @@ targets:
         t10_id: "00160001"
         vendor: IET
         product: VIRTUAL-DISK
+        max_transfer: "32M"
       - lun: 2
         name: vm10
         path: /nowhere/vm10.img
@@ -124,6 +132,7 @@ targets:
         t10_id: "00160002"
         vendor: IET
         product: VIRTUAL-DISK
+        max_transfer: "32M"
       - lun: 3
         name: vm2
         path: /nowhere/vm2.img
@@ -133,3 +142,4 @@ targets:
         t10_id: "00160003"
         vendor: IET
         product: VIRTUAL-DISK
+        max_transfer: "32M"

@@ -579,6 +579,48 @@ static void test_lio(void)
 	rows(import_lio, table, sizeof(table) / sizeof(table[0]));
 }
 
+#define LIMITS(plugin, attributes)                                      \
+	LIO("{'name': 'a', 'plugin': '" plugin                          \
+	    "', 'dev': '/nowhere/a', 'config': 'rbd/p/i', 'wwn': '1', " \
+	    "'attributes': {" attributes "}}",                          \
+	    AT_OPEN(plugin "/a"))
+#define THEN "\n        "
+
+static void test_limits(void)
+{
+	static const struct row lio[] = {
+		{ LIMITS("fileio", ""), "max_transfer: \"8M\"" THEN "optimal_transfer: \"8M\"\n",
+		  "1 of 1", "max_unmap" },
+		{ LIMITS("fileio", "'block_size': 4096, 'optimal_sectors': 16384"),
+		  "optimal_transfer: \"8M\"\n", "1 of 1", NULL },
+		{ LIMITS("block", "'block_size': 4096, 'optimal_sectors': 2560"),
+		  "max_transfer: \"32M\"" THEN "optimal_transfer: \"10M\"\n", "1 of 1", NULL },
+		{ LIMITS("block", "'optimal_sectors': 1536"), "optimal_transfer: \"1536K\"\n",
+		  "1 of 1", NULL },
+		{ LIMITS("block", "'optimal_sectors': 4294967288"), NULL, "1 of 1",
+		  "optimal_transfer" },
+		{ LIMITS("block", "'emulate_tpu': 1, 'max_unmap_lba_count': 2097152, "
+				  "'max_write_same_len': 65535"),
+		  "max_unmap: \"1G\"\n", "1 of 1", "max_write_same" },
+		{ LIMITS("block", "'emulate_tpws': 1, 'max_write_same_len': 4194304"),
+		  "max_unmap: \"2G\"" THEN "max_write_same: \"2G\"\n", "1 of 1", NULL },
+		{ LIMITS("user", ""),
+		  "optimal_transfer: \"1M\"" THEN "max_unmap: \"4G\"" THEN
+		  "max_write_same: \"4G\"\n",
+		  "1 of 1", NULL },
+	};
+	static const struct row tgt[] = {
+		{ T("a", "backing-store /nowhere/a\n"), "max_transfer: \"32M\"\n", "1 of 1",
+		  "optimal_transfer" },
+		{ T("a", "backing-store /nowhere/a\noptimal_xfer_len 32768\nparams "
+			 "thin_provisioning=1\n"),
+		  "optimal_transfer: \"16M\"" THEN "max_unmap: \"4G\"\n", "1 of 1", NULL },
+	};
+
+	rows(import_lio, lio, sizeof(lio) / sizeof(lio[0]));
+	rows(import_tgt, tgt, sizeof(tgt) / sizeof(tgt[0]));
+}
+
 /* A file of LIO is as large as LIO says, not as the file is. */
 static void test_lio_size(void)
 {
@@ -600,6 +642,15 @@ static void test_lio_size(void)
 			  : "1 of 1");
 		CU_ASSERT_EQUAL(strstr(s.out, "\n#  - name") != NULL, i > 0);
 		CU_ASSERT_EQUAL(strstr(s.errors, "hosts know a disk") != NULL, i != 0);
+		said_free(&s);
+	}
+	/* A partial block, and the same configuration after the advice. */
+	snprintf(json, sizeof(json), text, path, 1000000);
+	for (int odd = 1; odd >= 0; odd--) {
+		CU_ASSERT_EQUAL(truncate(path, odd ? 1000000 : 999936), 0);
+		s = run_text(import_lio, json);
+		has("remarks", s.errors, odd ? "truncate -s 999936" : "1 of 1");
+		CU_ASSERT_EQUAL(s.result == IMPORT_INCOMPLETE, odd);
 		said_free(&s);
 	}
 	unlink(path);
@@ -682,4 +733,5 @@ static void test_begin(void)
 
 UNIT_MAIN("import", UNIT(test_begin), UNIT(test_files), UNIT(test_rbd), UNIT(test_encodings),
 	  UNIT(test_tgt), UNIT(test_tgt_missing), UNIT(test_same_file), UNIT(test_lio),
-	  UNIT(test_lio_size), UNIT(test_broken), UNIT(test_includes), UNIT(test_end))
+	  UNIT(test_limits), UNIT(test_lio_size), UNIT(test_broken), UNIT(test_includes),
+	  UNIT(test_end))

@@ -197,6 +197,19 @@ static void check_blocks(struct import *im, struct import_target *t, const json_
 		close(fd);
 }
 
+/* tgt and LIO ignore a partial block at the end of a file. Holdfast refuses such a file. */
+static void check_whole_blocks(struct import *im, struct import_target *t, const json_t *lun,
+			       const char *path, long long size)
+{
+	const long long block = json_integer_value(json_object_get(lun, "block_size")) ?: 512;
+
+	if (size % block)
+		import_off(im, t, t->place,
+			   "%s has %lld bytes (expected whole blocks of %lld). Hosts cannot see "
+			   "the last %lld: remove them with 'truncate -s %lld', and import again",
+			   path, size, block, size % block, size - size % block);
+}
+
 /*
  * Looks at the files themselves. taken has the LUN that was found first for each file: other names
  * of a file, such as links, are the same disk.
@@ -222,6 +235,8 @@ static void check_files(struct import *im, struct import_target *t, json_t *take
 			continue;
 		if (S_ISBLK(st.st_mode))
 			check_blocks(im, t, lun, path);
+		if (S_ISREG(st.st_mode))
+			check_whole_blocks(im, t, lun, path, st.st_size);
 		file = S_ISBLK(st.st_mode)
 			       ? import_text("device %jx", (uintmax_t)st.st_rdev)
 			       : import_text("%jx %jx", (uintmax_t)st.st_dev, (uintmax_t)st.st_ino);

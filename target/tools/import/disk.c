@@ -8,13 +8,19 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "target/base/json.h"
 #include "target/base/sysfs.h"
+#include "target/config/config.h"
+#include "target/config/config_text.h"
 
 enum { PHYSICAL_DEFAULT = 4096, PHYSICAL_MAX = 65536 }; /* physical_block_size, bytes */
+
+/* Blocks. Linux ignores a longer optimal transfer, and sends no longer UNMAP or WRITE SAME. */
+enum { LINUX_OPTIMAL_MAX = 0xffff, LINUX_RANGE_MAX = 1 << 23 };
 
 void disk_rbd(json_t *lun, const char *spec)
 {
@@ -53,7 +59,7 @@ void disk_ceph_options(json_t *lun, const char *options)
 	free(id);
 }
 
-uint64_t disk_device_physical(const char *path)
+static uint64_t device_bytes(const char *path, unsigned long request)
 {
 	unsigned bytes = 0;
 	struct stat st;
@@ -64,10 +70,20 @@ uint64_t disk_device_physical(const char *path)
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0)
 		return 0;
-	if (ioctl(fd, BLKPBSZGET, &bytes))
+	if (ioctl(fd, request, &bytes))
 		bytes = 0;
 	close(fd);
 	return bytes;
+}
+
+uint64_t disk_device_physical(const char *path)
+{
+	return device_bytes(path, BLKPBSZGET);
+}
+
+uint64_t disk_device_optimal(const char *path)
+{
+	return device_bytes(path, BLKIOOPT);
 }
 
 int disk_device_cache(const char *path)
@@ -100,4 +116,29 @@ void disk_physical(struct import *im, struct import_target *t, const char *place
 			    bytes, PHYSICAL_DEFAULT);
 	else if (bytes != PHYSICAL_DEFAULT && bytes >= logical)
 		json_put_int(lun, "physical_block_size", bytes);
+}
+
+static void put_size(json_t *lun, const char *key, uint64_t bytes)
+{
+	char text[TEXT_SIZE_MAX];
+
+	json_put_string(lun, key, schema_size_text(roundup(bytes, 1024), text, sizeof(text)));
+}
+
+void disk_put_limits(json_t *lun, const struct disk_limits *told)
+{
+	const uint64_t block =
+		(uint64_t)json_integer_value(json_object_get(lun, "block_size")) ?: 512;
+	const uint64_t optimal = told->optimal_transfer * block;
+	uint64_t max = MIN(told->max_transfer * block, SCSI_MIGRATED_XFER_MAX);
+
+	max = MAX(max, SCSI_XFER_MAX);
+	put_size(lun, "max_transfer", max);
+	/* A short one is repeated to fill a unit, as a RAID stripe is for other LUNs. */
+	if (optimal && told->optimal_transfer <= LINUX_OPTIMAL_MAX)
+		put_size(lun, "optimal_transfer", MIN(roundup(IO_UNIT_MAX, optimal), max));
+	if (told->max_unmap * block > UNMAP_MAX)
+		put_size(lun, "max_unmap", MIN(told->max_unmap, LINUX_RANGE_MAX) * block);
+	if (told->max_write_same > WRITE_SAME_BLOCKS_MAX)
+		put_size(lun, "max_write_same", MIN(told->max_write_same, LINUX_RANGE_MAX) * block);
 }

@@ -32,4 +32,18 @@ int disk_device_cache(const char *path);
 void disk_physical(struct import *im, struct import_target *t, const char *place, json_t *lun,
 		   uint64_t bytes);
 
+/* Returns the optimal I/O size of a block device in bytes; 0 if it has none or cannot be asked. */
+uint64_t disk_device_optimal(const char *path);
+
+/* What the other target reports in VPD B0h, in logical blocks. 0: nothing; UINT32_MAX: no limit. */
+struct disk_limits {
+	uint32_t max_transfer, optimal_transfer, max_unmap, max_write_same;
+};
+
+/*
+ * Adds the keys with which no limit of a connected host shrinks. lun must have its `block_size`
+ * already.
+ */
+void disk_put_limits(json_t *lun, const struct disk_limits *told);
+
 #endif

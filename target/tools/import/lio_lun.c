@@ -9,6 +9,9 @@
 #include "target/tools/import/disk.h"
 #include "target/tools/import/lio_json.h"
 
+/* Maximum transfer lengths: of fileio, and the default of user backstores. */
+enum { FILEIO_BYTES = 8 << 20, TCMU_BLOCKS = 128 };
+
 static const struct plugin {
 	const char *name;
 	const char *product; /* that LIO gives such disks; NULL: Holdfast cannot serve them */
@@ -114,14 +117,14 @@ static void put_identity(json_t *lun, const json_t *store, const struct plugin *
  * configured one would let it create an empty disk if the file system is not mounted.
  */
 static void check_size(struct import *im, struct import_target *t, const json_t *store,
-		       const char *place)
+		       const char *place, json_int_t block)
 {
 	const char *path = lio_text(store, "dev");
-	json_int_t size = lio_number(store, "size", 0);
+	json_int_t size = lio_number(store, "size", 0) / block * block;
 	struct stat st;
 
 	if (strcmp(lio_text(store, "plugin"), "fileio") || size <= 0 || stat(path, &st) ||
-	    !S_ISREG(st.st_mode) || st.st_size == size)
+	    !S_ISREG(st.st_mode) || st.st_size / block * block == size)
 		return;
 	if (st.st_size < size)
 		import_off(im, t, place,
@@ -164,6 +167,36 @@ static void put_cache(struct import *im, struct import_target *t, const char *pl
 			"/sys/class/scsi_disk/*/cache_type), remove that line: it is faster");
 	if (cache <= 0)
 		json_put_bool(lun, "write_cache", false);
+}
+
+/*
+ * The file lacks the maximum transfer length of a block backstore. tcmu-runner reports its maximum
+ * as optimal, too, and its other limits exceed what Linux uses.
+ */
+static void put_limits(json_t *lun, const json_t *store, const struct plugin *p, uint32_t block)
+{
+	struct disk_limits told = { UINT32_MAX, 0, UINT32_MAX, UINT32_MAX };
+
+	if (p == &rbd) {
+		told.max_transfer = (uint32_t)lio_number(store, "hw_max_sectors", TCMU_BLOCKS);
+		told.optimal_transfer = told.max_transfer;
+		disk_put_limits(lun, &told);
+		return;
+	}
+	if (!strcmp(p->name, "fileio"))
+		told.max_transfer = FILEIO_BYTES / block;
+	else
+		told.optimal_transfer =
+			(uint32_t)(disk_device_optimal(lio_text(store, "dev")) / block);
+	if (!told.optimal_transfer)
+		told.optimal_transfer =
+			(uint32_t)lio_attribute(store, "optimal_sectors", told.max_transfer);
+	told.max_write_same = (uint32_t)lio_attribute(store, "max_write_same_len", 0);
+	if (lio_attribute(store, "emulate_tpu", 0))
+		told.max_unmap = (uint32_t)lio_attribute(store, "max_unmap_lba_count", UINT32_MAX);
+	else /* Linux may discard with WRITE SAME, and changes to UNMAP at its next rescan. */
+		told.max_unmap = lio_attribute(store, "emulate_tpws", 0) ? told.max_write_same : 0;
+	disk_put_limits(lun, &told);
 }
 
 static void put_rbd(json_t *lun, const json_t *store)
@@ -231,14 +264,18 @@ json_t *lio_lun(struct import *im, struct import_target *t, const json_t *root, 
 	if (lio_number(store, "readonly", 0))
 		json_put_bool(new, "readonly", true);
 	put_identity(new, store, p);
-	check_size(im, t, store, place);
+	put_limits(new, store, p, (uint32_t)block);
+	check_size(im, t, store, place, block);
 	for (unsigned i = 0; i < sizeof(attributes) / sizeof(attributes[0]); i++)
 		if (lio_attribute(store, attributes[i].name, attributes[i].same) !=
 		    attributes[i].same)
 			import_note(im, t, place, "%s: %s", attributes[i].name, attributes[i].note);
 	group = lio_text(lun, "alua_tg_pt_gp_name");
 	if (*group && strcmp(group, "default_tg_pt_gp"))
-		import_note(im, t, place, "Holdfast has no ALUA: hosts use all paths alike");
+		import_note(
+			im, t, place,
+			"its ALUA group is not converted: Holdfast reports all paths of a server "
+			"as active/optimized. Rescan the disk on its hosts after the switch");
 	return new;
 }
 
@@ -246,8 +283,8 @@ void lio_luns_notes(struct import *im)
 {
 	if (im->ntargets)
 		import_note(im, NULL, im->file,
-			    "hosts will see Holdfast's own product revision, transfer limits and "
-			    "port numbers, and the backend's rotation rate and thin provisioning "
+			    "hosts will see Holdfast's own product revision, port numbers and "
+			    "ALUA groups, and the backend's rotation rate and thin provisioning "
 			    "(UNMAP). "
 			    "Persistent reservations are not carried over");
 }

@@ -203,7 +203,7 @@ static void read_all(struct reader *r)
 			"'tgtadm --lld iscsi --op show --mode target'");
 		import_note(
 			r->im, NULL, r->im->file,
-			"hosts will see Holdfast's own product revision and transfer limits, "
+			"hosts will see Holdfast's own product revision, "
 			"ALUA, the backend's rotation rate and thin provisioning (UNMAP), serials "
 			"without tgt's leading blanks, no controller at LUN 0, and no second "
 			"NAA name (scsi-33...). Persistent reservations are not carried over");

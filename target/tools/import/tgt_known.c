@@ -78,8 +78,8 @@ static const struct {
 	{ "sense_format", ANY_LUN, "0", "Holdfast has sense data in fixed format" },
 	{ "lbppbe", ANY_LUN, NULL, NULL },
 	{ "la_lba", ANY_LUN, "0", "hosts will be told that block 0 is aligned" },
-	{ "optimal_xfer_gran", ANY_LUN, NULL, "hosts see Holdfast's own transfer limits" },
-	{ "optimal_xfer_len", ANY_LUN, NULL, "hosts see Holdfast's own transfer limits" },
+	{ "optimal_xfer_gran", ANY_LUN, NULL, "hosts see Holdfast's own minimum I/O size" },
+	{ "optimal_xfer_len", ANY_LUN, NULL, NULL },
 };
 
 static int find(const char *name, enum tgt_where where)

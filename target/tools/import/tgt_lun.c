@@ -293,6 +293,41 @@ static void put_physical(const struct lun *l, json_t *lun)
 			      S_ISREG(st.st_mode) ? (uint64_t)st.st_blksize : block);
 }
 
+/* Returns the number after the last `name`, which ends with '=', in `params`; or `otherwise`. */
+static uint32_t param_number(const struct lun *l, const char *name, uint32_t otherwise)
+{
+	const json_t *const blocks[] = { l->target, l->s->block };
+	const json_t *one;
+	size_t i;
+
+	for (unsigned b = 0; b < 2; b++)
+		json_array_foreach(blocks[b] ? tgt_values(blocks[b], "params") : NULL, i, one) {
+			const char *at =
+				strstr(json_string_value(json_object_get(one, "value")), name);
+
+			if (at)
+				otherwise = (uint32_t)strtoul(at + strlen(name), NULL, 10);
+		}
+	return otherwise;
+}
+
+/* tgt limits nothing. Without a limit for WRITE SAME, Linux stays below ours. */
+static void put_limits(const struct lun *l, json_t *lun)
+{
+	const char *optimal = option(l, "optimal_xfer_len", NULL);
+	/* tgt-admin copies it from the device of a direct-store. */
+	const uint64_t blocks = optimal	       ? strtoul(optimal, NULL, 10)
+				: l->s->device ? disk_device_optimal(l->s->path) / 512
+					       : 0;
+	const struct disk_limits told = {
+		.max_transfer = UINT32_MAX,
+		.optimal_transfer = param_number(l, "optimal_xfer_len=", (uint32_t)blocks),
+		.max_unmap = param_number(l, "thin_provisioning=", 0) ? UINT32_MAX : 0,
+	};
+
+	disk_put_limits(lun, &told);
+}
+
 static void put_rbd(const struct lun *l, json_t *lun)
 {
 	const char *place = l->s->place, *options = option(l, "bsopts", &place) ?: "";
@@ -366,6 +401,7 @@ static json_t *lun_new(const struct lun *l, unsigned tid)
 	put_rights(l, lun);
 	check_params(l, lun);
 	put_identity(l, lun, tid);
+	put_limits(l, lun);
 	return lun;
 }
 
