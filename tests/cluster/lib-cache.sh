@@ -109,6 +109,17 @@ hf_third_vote_build() {
 	esac
 }
 
+# hf_targetcli_make: sets HF_CACHED to a directory with LIO's tools, to be added to the full root.
+hf_targetcli_make() {
+	hf_sources_find
+	hf_cached targetcli hf_targetcli_build "$HF_SUITE"
+}
+
+hf_targetcli_build() {
+	hf_apt_begin "$1.apt"
+	hf_apt_unpack "$1" targetcli-fb python3-{configshell-fb,rtslib-fb,pyudev,six,pyparsing,urwid,gi} gir1.2-glib-2.0 libgirepository-1.0-1
+}
+
 # ---- the guests' kernels
 
 # hf_linux_default VERSION: selects this version of User-Mode Linux, unless HF_LINUX is set. Call it before a guest boots.

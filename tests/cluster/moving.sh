@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # docs/moving.md: a target moves from tgtd to Holdfast and back while two hosts write. One host uses multipath with two paths, the
 # other a file system over one path. No host may see an error, no data may be lost, and the disks must keep their names, also after
-# a new login. The guests' kernel has no LIO, so the test converts a configuration of LIO and checks the disks from an initiator.
+# a new login. The second host has raised its request size, which tgt does not limit.
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-server.sh"
 hf_begin moving
@@ -14,6 +14,7 @@ server 'cat >/etc/tgt/conf.d/disk.conf <<-EOF
 	<target iqn.2026-11.com.example:disk>
 		backing-store /srv/vm.img
 		backing-store /srv/data.img
+		params thin_provisioning=1
 	</target>
 	EOF
 	systemctl start tgt'
@@ -30,6 +31,7 @@ guest b 'initiator_start; /lib/systemd/systemd-udevd --daemon
 	iscsiadm -m discovery -t sendtargets -p $PORTAL
 	path_login 1
 	mkfs.ext4 -q $(lun_dev $IQN 2)
+	echo 16384 >/sys/block/$(basename $(lun_dev $IQN 2))/queue/max_sectors_kb
 	mkdir /ext4; wait_for mount /dev/disk/by-id/scsi-SIET_VIRTUAL-DISK_beaf12 /ext4'
 
 # names GUEST: reads the identities again from the disks and prints the names in /dev/disk/by-id with the disk behind each. Leaves
@@ -48,7 +50,14 @@ identity() {
 	guest_says "$1" "$(guide moving identity)"
 }
 
+# limits: prints the longest requests of both hosts' paths.
+limits() {
+	guest_says a 'grep . /sys/block/sd*/queue/{max_sectors_kb,discard_max_bytes}'
+	guest_says b 'grep . /sys/block/sd*/queue/max_sectors_kb'
+}
+
 say "the target in tgtd"
+limits=$(limits)
 before=$(names a; names b)
 said=$(identity a)
 expect "LUNs" "$(wc -l <<<"$said")" 2
@@ -64,6 +73,8 @@ guest_start a "/hf/stamp-dev run $wwn /tmp/ledger fua,flush 4 3600 /tmp/stop"
 guest_start b 'while ! [ -e /tmp/stop ]; do
 		fio --name=ext4 --directory=/ext4 --size=8M --rw=randwrite --bsrange=4k-64k \
 			--fsync=16 --overwrite=1 --verify=crc32c --verify_fatal=1 --minimal >/tmp/fio.said
+		fio --name=large --directory=/ext4 --size=16M --rw=write --bs=16M --direct=1 \
+			--verify=crc32c --verify_fatal=1 --minimal >/tmp/fio.said
 	done'
 guest a "writes_wait $wwn"
 server "$(guide moving over)"
@@ -71,10 +82,12 @@ say "the target is in Holdfast now"
 server 'timeout 240 bash -c "until [ \$(holdfast --json session list | jq \".sessions | length\") = 3 ]; do sleep 0.2; done"'
 say "three sessions are back"
 guest a "writes_wait $wwn"
+guest b 'dd if=/dev/zero of=/ext4/zeroes bs=16M count=1 oflag=direct'
 server "$(guide moving look)"
 guest a "$(guide moving names)"
 expect "the names of the disks" "$(names a; names b)" "$before"
 expect "the identities of the disks" "$(identity a)" "$said"
+expect "limits that the rescan has lowered" "$(paste -d: <(echo "$limits") <(limits) | awk -F: '$4 < $2')" ""
 
 say "the target moves back to tgtd"
 server "$(guide moving back)"
@@ -88,28 +101,4 @@ guest b 'no_io_errors; umount /ext4; e2fsck -fn $(lun_dev $IQN 2)'
 # iscsid needs 2 s and multipathd 2 s to notice. The rest is for the start of the daemon on a busy machine.
 writer_paused "from tgtd to Holdfast and back" "$wrote" 30000
 
-say "the configuration of LIO is converted"
-server 'systemctl stop tgt
-	mkdir -p /etc/rtslib-fb-target
-	cat >/etc/rtslib-fb-target/saveconfig.json' <"$HF_DIR/lio-saveconfig.json"
-server "set +e
-	$(guide moving lio)
-	[ \$? = 1 ]" 2>"$HF_RUN/lio.err"	# --check refuses an incomplete import
-grep -q "0 of 1 targets converted" "$HF_RUN/lio.err" || fail "the conversion ignored CHAP"
-server 'sed -i "s/\"authentication\": 1/\"authentication\": 0/" /etc/rtslib-fb-target/saveconfig.json'
-server "$(guide moving lio)
-	mv /etc/holdfast/new.yaml /etc/holdfast/holdfast.yaml
-	systemctl start holdfast"
-guest b "iscsiadm -m node -T \$IQN --logout
-	iscsiadm -m discovery -t sendtargets -p \$PORTAL
-	path_login 1
-	lun_dev \$IQN 0; lun_dev \$IQN 1"
-expect "the identities of the converted disks" "$(identity b)" "$(cat <<-'EOF'
-	lun 0: naa: 6001405c0ffee0123456789abcdef012, serial: "c0ffee01-2345-6789-abcd-ef0123456789", t10_id: "vm:c0ffee01-2345-6789-abcd-ef0123456789", vendor: LIO-ORG, product: vm
-	lun 1: naa: 60014050badcafe0123456789abcdef0, serial: "0badcafe-0123-4567-89ab-cdef01234567", t10_id: "FILEIO:0badcafe-0123-4567-89ab-cdef01234567", vendor: LIO-ORG, product: FILEIO
-EOF
-)"
-server 'holdfast --json lun list' 
-jq_value '[.luns[] | [.lun, .path, .write_cache]] == [[0, "/srv/vm.img", true], [1, "/srv/data.img", false]]' <"$HF_RUN/server.out"
-server 'systemctl stop holdfast'
 say "done"
