@@ -159,6 +159,9 @@ json_t *control_lun_after(const struct control_change *c);
 /* The answer to commands about reservations if those of this LU are not known. NULL if they are. */
 json_t *control_lun_unready(const struct lu *lu);
 
+/* control_activity.c */
+json_t *control_lun_activity(struct control_request *rq);
+
 /* About LUN numbers (control_numbers.c). */
 json_t *control_lun_number(struct control_request *rq);
 json_t *control_initiator_forget(struct control_request *rq);

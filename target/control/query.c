@@ -9,6 +9,7 @@
 #include "target/net/conn.h"
 #include "target/control/query.h"
 #include "target/loop/rcall.h"
+#include "target/lu/activity.h"
 #include "target/manage/open.h"
 #include "target/observe/history.h"
 #include "target/observe/preempted.h"
@@ -248,6 +249,7 @@ static unsigned take_port(const struct lu_view *p, struct query_lu *q)
 		const struct task_set *ts = g->is_proxy || g->orphan ? NULL : task_set_of(g);
 
 		looked++;
+		activity_sample(g);
 		if (!ts || !ts->session)
 			continue;
 		q->sessions++;

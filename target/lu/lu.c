@@ -45,6 +45,7 @@ struct lu *lu_new(const struct lu_ident *id, struct node *node, struct lun_map *
 	lu->be = be;
 	lu->saved_state = store;
 	lu->home = home;
+	lu->ready_ms = reactor_now_ms();
 	CDS_INIT_LIST_HEAD(&lu->changes);
 	CDS_INIT_LIST_HEAD(&lu->unready);
 	CDS_INIT_LIST_HEAD(&lu->over);
@@ -427,6 +428,8 @@ static void publish_done(struct lu *lu)
 	registrants_watch(lu);
 	readonly_holders_watch(lu);
 	lu->observer->published(lu);
+	if (lu->value->v.not_ready)
+		lu->ready_ms = reactor_now_ms();
 	lu_ref_put(lu->value);
 	lu->value = lu->next;
 	lu->next = NULL;

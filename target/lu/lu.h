@@ -205,6 +205,8 @@ struct lu_view {
 	uint64_t rare[LU_RARES];
 	uint64_t slow_units; /* units that the backend took more than a second for */
 	struct io_errors_mark error_marks[IO_ERRORS_DIRS];
+	/* The latest write_ms and pr_ms of gates whose sessions have ended without a logout. */
+	uint64_t lost_writer_ms, lost_pr_ms;
 	/* By the command's direction: flushes, reads, writes. From its arrival to its answer. */
 	struct {
 		struct latency times;
@@ -279,6 +281,7 @@ struct lu {
 	const struct lu_proxy *proxy;
 	struct history *history; /* atomic; NULL: none is kept */
 	struct lu_ref *value;
+	uint64_t ready_ms;   /* reactor_now_ms() when it was created, or has last become ready */
 	struct lun_map *map; /* to which value.target belongs; a reference */
 	bool subscribed[REACTORS_MAX];
 	struct cds_list_head changes; /* struct lu_change */

@@ -74,14 +74,17 @@ struct lun_gate {
 	bool watched;  /* and watched: witness_ended() is told of its commands */
 	/*
 	 * Whether home knows that this nexus writes (unflushed.h). NOTED_IDLE: it has not written
-	 * since the last look.
+	 * since the last look. NOTED_SAMPLED: as NOTED, but its next write has to set `wrote`.
 	 */
-	enum { NOT_NOTED, NOTED_IDLE, NOTED } noted;
+	enum { NOT_NOTED, NOTED_IDLE, NOTED, NOTED_SAMPLED } noted;
 	bool asking;
+	bool wrote; /* since the last sample (activity.h) */
 	/* How often all its commands were aborted. Copies that were sent to another LU watch it. */
 	unsigned aborts;
 	/* How often it has lost the right to read or to write. Running copies watch it. */
 	unsigned fences;
+	/* reactor_now_ms() of its last write (activity.h) and reservation command; 0: none. */
+	uint64_t write_ms, pr_ms;
 };
 
 /* With g->orphan set, the gate takes nothing from the nexus's session; lun_gate_put() closes it. */

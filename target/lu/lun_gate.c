@@ -2,7 +2,9 @@
 /* Gates of sessions on a view, and the I/O that sessions leave behind there. */
 #include <stdlib.h>
 
+#include "target/base/min.h"
 #include "target/loop/buf.h"
+#include "target/lu/activity.h"
 #include "target/lu/ua.h"
 #include "target/lu/view.h"
 
@@ -120,6 +122,11 @@ void lun_gate_free(struct lun_gate *g)
 
 void lun_gate_orphan(struct lun_gate *g, bool logged_out)
 {
+	if (!logged_out) {
+		activity_sample(g);
+		g->view->lost_writer_ms = max_u64(g->view->lost_writer_ms, g->write_ms);
+		g->view->lost_pr_ms = max_u64(g->view->lost_pr_ms, g->pr_ms);
+	}
 	g->orphan = true;
 	ua_gate_close(g, logged_out);
 	lun_gate_put(g);

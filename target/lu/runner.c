@@ -362,6 +362,8 @@ __attribute__((noinline)) static void change(struct runner *r)
 
 	if (r->cmd.scsi.op->pr == PRC_RESERVE)
 		r->cmd.gate->reserve6 = true;
+	if (r->cmd.scsi.op->pr == PRC_RESERVE || r->cmd.scsi.cdb[0] == OPCODE_PR_OUT)
+		r->cmd.gate->pr_ms = reactor_now_ms();
 	request_set_command(r, LU_CHANGE_CMD);
 	lu_change_submit(r->cmd.gate->view->lu, ch);
 }
@@ -440,8 +442,10 @@ __attribute__((noinline)) static bool report_unread_wce(struct runner *r)
  */
 __attribute__((noinline)) static bool await_own_changes(struct runner *r)
 {
-	const struct lun_gate *g = r->cmd.gate;
+	struct lun_gate *g = r->cmd.gate;
 
+	if (g && r->cmd.scsi.cdb[0] == OPCODE_PR_IN)
+		g->pr_ms = reactor_now_ms();
 	if (!g || !lu_change_asked(g->view->lu, &g->nexus->nexus) || MUTATION(MUT_LOOK_EARLY))
 		return false;
 	lu_change_await(g->view->lu, request_new(r, RUNNER_BEHIND_CHANGES));

@@ -35,6 +35,7 @@ void unflushed_write(struct lu_cmd *c)
 	struct unflushed *u = p->lu->unflushed;
 	struct ask *a;
 
+	g->wrote = true;
 	/* The doctor borrows the name of a host. Neither may be told of the other's lost writes. */
 	if (!u || g->noted || is_inherited(u, g) || witness_doctor_isid(g->nexus->nexus.isid)) {
 		g->noted = NOTED;

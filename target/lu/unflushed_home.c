@@ -23,7 +23,7 @@ static void ask_answered(struct msg *m)
 
 	cds_list_for_each_entry(g, &a->view->gates, link)
 		if (nexus_eq(&g->nexus->nexus, &a->nexus)) {
-			g->noted = a->good ? NOTED : NOT_NOTED;
+			g->noted = a->good ? NOTED_SAMPLED : NOT_NOTED;
 			g->asking = false;
 		}
 	free(a);
@@ -270,9 +270,9 @@ static bool idle_forget(struct unflushed *u, struct lu_view *p)
 		    !MUTATION(MUT_WRITER_IN_FLIGHT))
 			c->gate->noted = NOTED;
 	cds_list_for_each_entry(g, &p->gates, link) {
-		if (g->noted == NOTED)
+		if (g->noted >= NOTED)
 			told &= active_tell(u, g);
-		g->noted = g->noted == NOTED ? NOTED_IDLE : NOT_NOTED;
+		g->noted = g->noted >= NOTED ? NOTED_IDLE : NOT_NOTED;
 	}
 	return told;
 }
