@@ -151,6 +151,7 @@ static const struct control_cmd cmds[] = {
 	  WAITS_DISKS, control_lun_space },
 	{ "lun delete", ARGS(LUN, TEXT("file"), FORCE, DRY_RUN), WAITS_LUN, control_lun_delete,
 	  .route = { TO_SERVING_OWNER } },
+	{ "lun activity", ARGS(LUN), WAITS_NOT, control_lun_activity, .route = { TO_OWNER } },
 	{ "lun purge", ARGS(TEXT("name", REQUIRED)), WAITS_DISKS, control_lun_purge },
 	{ "lun number", ARGS(TEXT("target")), WAITS_STATE, control_lun_number,
 	  .route = { TO_ALL } },
