@@ -65,8 +65,8 @@ paths:
       operationId: deleteDisk
       summary: Destroys a disk with its data, snapshots, saved state and identity.
       description: |
-        Succeeds if the token has no such disk. Refused for a disk that has I/O in progress or,
-        without `force`, a reservation, and for data that Holdfast did not create.
+        Succeeds if the token has no such disk. Refused for a disk that is in use or,
+        without `force`, has a reservation, and for data that Holdfast did not create.
       parameters:
         - name: naa
           in: query
@@ -190,8 +190,8 @@ paths:
       summary: Replaces a disk's data with that of a snapshot.
       description: |
         Takes the disk offline, restores the data, and brings it online. The present data is lost;
-        all snapshots stay. No host may have the disk mounted. After a failure the disk can stay
-        offline until the call is repeated.
+        all snapshots stay. No host may have the disk mounted; one that is in use is refused.
+        After a failure the disk can stay offline until the call is repeated.
       parameters:
         - name: resize
           in: query
@@ -328,6 +328,13 @@ components:
       type: string
       pattern: "^([0-9a-f]{16}){1,2}$"
       description: The NAA designator. Linux shows it as `naa.NAA`, and multipath as `3NAA`.
+    HostActivity:
+      type: array
+      items:
+        type: object
+        properties:
+          initiator: {type: string}
+          active: {type: boolean, description: "It has written, or defended, in the last 6 s."}
     Portals:
       type: array
       description: |
@@ -418,3 +425,10 @@ components:
             message: {type: string, description: For people; the text may change.}
             advice: {type: [string, "null"]}
             details: {type: array, items: {type: string}, description: Further lines for people.}
+            activity:
+              type: object
+              description: The hosts of a disk that is in use.
+              properties:
+                in_use: {type: boolean}
+                holders: {$ref: "#/components/schemas/HostActivity"}
+                writers: {$ref: "#/components/schemas/HostActivity"}

@@ -445,3 +445,15 @@ bool health_lun_served(const json_t *lun)
 			return false;
 	return true;
 }
+
+bool health_lun_unusable(const json_t *lun)
+{
+	return lun && !health_lun_served(lun) && !is(lun, "state", "offline") &&
+	       !is(lun, "state", "opening") && !is(lun, "state", "elsewhere");
+}
+
+bool health_lun_pending(const json_t *lun)
+{
+	return is(lun, "state", "opening") || is(lun, "state", "elsewhere") ||
+	       is(lun, "state", "waiting_for_lock") || is(lun, "state", "no_answer");
+}

@@ -29,5 +29,9 @@ json_t *health_command(const char *template, const char *word);
 
 /* The flag "served" of a LUN in an answer, also in one of a daemon up to 0.4.0. NULL: false. */
 bool health_lun_served(const json_t *lun);
+/* Whether it is not served because of a fault: the critical ones of those states. */
+bool health_lun_unusable(const json_t *lun);
+/* Whether it is not served here for a reason that may end by itself. */
+bool health_lun_pending(const json_t *lun);
 
 #endif

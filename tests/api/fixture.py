@@ -22,6 +22,7 @@ IQN = "iqn.2026-11.com.example"
 TARGET = f"{IQN}:kvm"
 M = 1 << 20
 HANG_S = 120
+os.environ.setdefault("HOLDFAST_QUIET_MS", "0")  # many tests roll back or delete right after a write
 
 
 def soon(condition):

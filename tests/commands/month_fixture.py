@@ -8,6 +8,7 @@ The time of day moves only between events, and the hosts' commands follow from a
 """
 import calendar
 import collections
+import concurrent.futures
 import fcntl
 import mmap
 import os
@@ -35,6 +36,7 @@ CALENDAR = [  # hour, event, days
     (14, "deep_reads", DAYS),
     (16, "manual_snapshot", (9, 23)),
     (20, "rolling_reboot", (9, 23)),
+    (21, "roll_back", (30,)),
     (22, "recover_files", (14, 30)),
     (23, "verify_disks", (30,)),
 ]
@@ -64,6 +66,7 @@ class Month(ReferenceServer):
             config.write(f"reactors: {REACTORS}\n")
 
     def make_daemon(self, environment=()):
+        os.environ.pop("HOLDFAST_QUIET_MS", None)
         (self.dir / "syncs").touch()
         (self.dir / "time").write_bytes(bytes(8))
         with open(self.dir / "time", "r+b") as file:
@@ -293,6 +296,22 @@ class Month(ReferenceServer):
             self.check_status()
             self.boot(host)
             self.check_spread()
+
+    def roll_back(self):
+        """After a bad patch. The cluster defends the disk at first. Then it stops, but leaves its reservation."""
+        disk, pages = self.disks["thin"], dict(self.pages["thin"])
+        command, places = ("snapshot", "rollback", "--force", "--online", "thin@before-patch"), self.places(disk, 4)
+        if not self.attempt("snapshot", "create", "thin", "before-patch"):
+            return
+        self.write(disk, places)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            dry_run = pool.submit(self.holdfast, *command, "--dry-run")
+            while not concurrent.futures.wait([dry_run], 0.1).done:
+                disk.owner.reserve(disk)
+        self.note("rollbacks allowed under a cluster", f"defended by {disk.owner.initiator}" not in dry_run.result().err)
+        if self.attempt(*command):
+            self.pages["thin"] = pages
+        self.verify(disk, places)
 
     def recover_files(self):
         """From the oldest snapshot of a file, and from last night's backup of each disk."""

@@ -10,6 +10,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 B=${1:-build}
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_leaks=1}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-suppressions=$PWD/tests/tsan/suppressions halt_on_error=0 exitcode=66}
+export HOLDFAST_QUIET_MS=${HOLDFAST_QUIET_MS:-0} # many tests roll back or delete right after a write
 D=$(mktemp -d)
 chmod 711 "$D"
 cp "$B/holdfast" "$D/holdfast"		# where another user can run it

@@ -365,7 +365,7 @@ revoked() {
 }
 closing() {
 	hung_luns
-	hf lun offline a
+	hf lun offline --force a
 	step "lun offline fails while a write can still change the file" says 1 "LUN a is not closed yet"
 	hf lun offline a
 	step "also the second time" says 1 "LUN a is not closed yet"
@@ -384,7 +384,7 @@ closing() {
 	rm "$D/noflush"
 
 	hung_luns
-	hf lun offline a
+	hf lun offline --force a
 	hf lun remove --force a
 	step "lun remove fails while the disk of an offline LUN is still closing" says 1 "LUN a is not closed yet"
 	rm "$D/hang"

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "backends/trouble.h"
+#include "target/base/health.h"
 #include "target/control/lun_state.h"
 #include "target/lu/lu.h"
 #include "tests/unit/unit.h"
@@ -79,10 +80,27 @@ static void test_words(void)
 	CU_ASSERT(lun_state_at(1) && !lun_state_at(1000));
 }
 
+/* Clients know states by name, also for daemons that do not send "served". */
+static void test_clients_agree(void)
+{
+	const struct lun_state *s;
+
+	for (unsigned i = 0; (s = lun_state_at(i)); i++) {
+		json_t *lun = json_pack("{s:s}", "state", s->name);
+
+		CU_ASSERT_EQUAL(health_lun_served(lun), lun_state_served(s));
+		CU_ASSERT_EQUAL(health_lun_unusable(lun),
+				s->unserved && !strcmp(s->severity, "critical"));
+		CU_ASSERT(!health_lun_pending(lun) || !lun_state_served(s));
+		json_decref(lun);
+	}
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = { UNIT(test_value), UNIT(test_troubles),
-						  UNIT(test_gateways), UNIT(test_words) };
+						  UNIT(test_gateways), UNIT(test_words),
+						  UNIT(test_clients_agree) };
 
 	return unit_run("lun_state", tests, sizeof(tests) / sizeof(tests[0]));
 }

@@ -5,6 +5,7 @@
 
 #include "target/config/config_text.h"
 #include "target/tools/api/call.h"
+#include "target/tools/txn/in_use.h"
 #include "scsi/limits.h"
 #include "target/base/json.h"
 #include "target/base/min.h"
@@ -141,8 +142,14 @@ static bool edit_delete(struct call *c, struct txn *t, void *found)
 
 json_t *call_delete(struct call *c)
 {
+	const struct txn_options options = call_options(c);
 	struct call_disk d;
 
+	/* Other changes can run during this wait, but not during one in the transaction. */
+	if (!call_look_up(c, c->disk, &d) ||
+	    (d.owner == CALL_OWN && (!c->naa || !strcmp(d.naa, c->naa)) &&
+	     !txn_await_unused(&options, c->disk, &c->error)))
+		return NULL;
 	if (!call_change(c, edit_delete, &d))
 		return NULL;
 	return json_pack("{s:b}", "deleted", d.owner == CALL_OWN);

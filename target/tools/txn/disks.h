@@ -37,8 +37,9 @@ void txn_store_name(char out[TXN_STORE_NAME_MAX]);
 
 /*
  * Removes a LUN, also from the lists of hosts, and destroys its data, snapshots, saved state and
- * identity. The caller has confirmed that, so `force` makes no difference. TXN_REFUSED: it is
- * reserved, has I/O in progress or clones that need its data, or Holdfast did not create that.
+ * identity. The caller has confirmed that, so `force` makes no difference. TXN_REFUSED: it is in
+ * use (in_use.h) or reserved, has I/O in progress or clones that need its data, or Holdfast did not
+ * create that.
  *
  * If there is no such LUN, an interrupted deletion of that name is completed. Without one the error
  * is TXN_NOT_FOUND. TXN_TIMEOUT: the daemon is still deleting the data.

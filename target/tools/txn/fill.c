@@ -34,8 +34,10 @@ static bool drop_lun(struct txn *t, void *fill)
 
 static bool bring_online(struct txn *t, void *fill)
 {
+	const struct txn_fill *f = fill;
+
 	t->options.force = false;
-	return txn_lun_set_online(t, ((struct txn_fill *)fill)->lun, true);
+	return f->was_online ? txn_lun_back_online(t, f->lun) : txn_lun_set_online(t, f->lun, true);
 }
 
 static bool finish_lun(struct txn *t, void *fill)

@@ -263,7 +263,8 @@ static bool deny(struct txn *t, const yaml_node_t *target, struct who *w)
 		return false;
 	if (position(w) >= 0 && !drop(t, target, w))
 		return false;
-	t->goal.ends_sessions = t->goal.must_finish = true;
+	t->goal.intended = "shut_out";
+	t->goal.must_finish = true;
 	still = find_initiator(w, is_admitted);
 	by = still ? admitted_by(w, still) : NULL;
 	/* This is how a pattern is replaced by the names of its hosts. */

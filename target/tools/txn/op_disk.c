@@ -11,6 +11,7 @@
 #include "target/config/config_shared.h"
 #include "target/config/config_text.h"
 #include "target/tools/txn/disks.h"
+#include "target/tools/txn/in_use.h"
 #include "target/tools/txn/txn_edit.h"
 #include "target/tools/txn/txn_request.h"
 
@@ -88,7 +89,7 @@ static void verify_created(struct txn *t)
 	const char *why = json_string_value(json_object_get(lun, "why"));
 
 	if (why && !health_lun_served(lun))
-		txn_fail(&t->error, txn_lun_is_pending(lun) ? TXN_UNFINISHED : TXN_BACKEND,
+		txn_fail(&t->error, health_lun_pending(lun) ? TXN_UNFINISHED : TXN_BACKEND,
 			 "LUN %s is not served yet: %s", t->goal.lun, why);
 	json_decref(lun);
 }
@@ -251,7 +252,7 @@ bool txn_lun_delete(struct txn *t, const char *lun, unsigned flags)
 	if (!txn_has_lun(t, lun))
 		return delete_again(t, lun, flags & TXN_MISSING_OK);
 	if (!txn_find_lun(t, lun, &l) || !txn_check_no_backup(t, l.name) ||
-	    !txn_cancel_clone(t, &l))
+	    !txn_require_unused(t, l.name) || !txn_cancel_clone(t, &l))
 		return false;
 	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
 				     .prepare = flags & TXN_RESERVED_OK ? prepare_reserved_deletion
@@ -336,7 +337,7 @@ static bool rename_mappings(struct txn *t, const char *from, const char *to)
 /* Gateways reopen a LUN under its new name. */
 static void verify_reopened(struct txn *t)
 {
-	txn_is_unservable(t, "it has its new name, and is tried again");
+	txn_verify_served(t, "it has its new name, and is tried again");
 }
 
 bool txn_lun_rename(struct txn *t, const char *lun, const char *name)

@@ -11,6 +11,7 @@
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
+#include "target/tools/txn/in_use.h"
 #include "target/tools/txn/txn_edit.h"
 #include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
@@ -44,44 +45,60 @@ bool txn_may_come_later(struct txn *t)
 
 /*
  * Gateways choose its owner a moment after the reload, and another may still be closing its image.
+ * An attempt that has not ended yet has no "why".
  */
 static bool is_being_opened(const struct txn *t, const json_t *status)
 {
-	return txn_string_is(status, "state", "opening") ||
-	       (t->shared && txn_string_is(status, "state", "waiting_for_lock"));
+	const bool gateway = t->shared || doc_get(&t->edit.doc, t->edit.doc.root, "cluster");
+
+	if (txn_string_is(status, "state", "waiting_for_lock"))
+		return gateway || !*json_get_text(status, "why");
+	return txn_string_is(status, "state", "opening");
 }
 
-bool txn_lun_is_pending(const json_t *status)
-{
-	static const char *const states[] = { "elsewhere", "opening", "waiting_for_lock",
-					      "no_answer" };
-
-	for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++)
-		if (txn_string_is(status, "state", states[i]))
-			return true;
-	return false;
-}
-
-bool txn_is_unservable(struct txn *t, const char *advice)
+/* As lun_status(), after some seconds at most for the LUN to open. */
+static json_t *settled_status(struct txn *t)
 {
 	enum { POLLS = 100, POLL_US = 50000 };
 	json_t *status = lun_status(t);
-	bool unservable;
 
 	for (unsigned i = 0; i < POLLS && is_being_opened(t, status); i++) {
 		usleep(POLL_US);
 		json_decref(status);
 		status = lun_status(t);
 	}
-	unservable = status && !health_lun_served(status) && !txn_lun_is_pending(status) &&
-		     !txn_string_is(status, "state", "offline");
+	return status;
+}
+
+static bool fail_unserved(struct txn *t, const json_t *status, const char *advice)
+{
+	const char *why = json_string_value(json_object_get(status, "why"))
+				  ?: json_get_text(status, "state_text");
+
+	return txn_fail_details(
+		&t->error, TXN_BACKEND, advice,
+		json_pack("[o]", json_sprintf("LUN %s cannot be served: %s", t->goal.lun, why)));
+}
+
+bool txn_is_unservable(struct txn *t, const char *advice)
+{
+	json_t *status = settled_status(t);
+	const bool unservable = health_lun_unusable(status) && !health_lun_pending(status);
+
 	if (unservable)
-		txn_fail_details(
-			&t->error, TXN_BACKEND, advice,
-			json_pack("[o]", json_sprintf("LUN %s cannot be served: %s", t->goal.lun,
-						      json_get_text(status, "why"))));
+		fail_unserved(t, status, advice);
 	json_decref(status);
 	return unservable;
+}
+
+bool txn_verify_served(struct txn *t, const char *advice)
+{
+	json_t *status = settled_status(t);
+
+	if (health_lun_unusable(status))
+		fail_unserved(t, status, advice);
+	json_decref(status);
+	return !t->error.kind;
 }
 
 /* ---- an incomplete clone --------------------------------------------------------------------- */
@@ -491,7 +508,7 @@ static void verify_served(struct txn *t)
 	if (!*t->diff)
 		json_decref(txn_request(t, json_pack("{s:s}", "cmd", "reload"), &t->error));
 	if (!t->error.kind)
-		txn_is_unservable(t, "it is online in the configuration, and is tried again");
+		txn_verify_served(t, "it is online in the configuration, and is tried again");
 }
 
 bool txn_lun_set_online(struct txn *t, const char *lun, bool online)
@@ -517,6 +534,19 @@ bool txn_lun_set_online(struct txn *t, const char *lun, bool online)
 	if (online && !edit_has_comment(&t->edit, l.map, "online"))
 		return txn_edited(t, edit_unset(&t->edit, l.map, "online"));
 	return txn_set(t, l.map, "online", json_boolean(online));
+}
+
+bool txn_lun_offline(struct txn *t, const char *lun)
+{
+	return txn_lun_set_online(t, lun, false) && txn_confirm_in_use(t, t->goal.lun);
+}
+
+bool txn_lun_back_online(struct txn *t, const char *lun)
+{
+	if (!txn_lun_set_online(t, lun, true))
+		return false;
+	t->goal.intended = "same_signature";
+	return true;
 }
 
 /* ---- remove ---------------------------------------------------------------------------------- */

@@ -34,7 +34,11 @@ bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, uns
 bool txn_lun_resize(struct txn *t, const char *lun, const char *size);
 /* Sets the key `size` to the bytes that the closed backing store has already. */
 bool txn_lun_record_size(struct txn *t, const char *lun, uint64_t bytes);
+/* It does not check whether the LUN is in use (in_use.h), as txn_lun_offline() does. */
 bool txn_lun_set_online(struct txn *t, const char *lun, bool online);
+bool txn_lun_offline(struct txn *t, const char *lun);
+/* Brings a LUN online that the same command has taken offline. Its clones do not prevent that. */
+bool txn_lun_back_online(struct txn *t, const char *lun);
 bool txn_lun_remove(struct txn *t, const char *lun);
 
 bool txn_target_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);

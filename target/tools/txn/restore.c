@@ -8,6 +8,7 @@
 #include "target/base/json.h"
 #include "target/state/identity.h"
 #include "target/tools/txn/fill.h"
+#include "target/tools/txn/in_use.h"
 #include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
 
@@ -292,7 +293,8 @@ static bool take_offline(struct txn *t, struct sequence *s)
 	s->fill.was_online = status && !txn_string_is(status, "state", "offline");
 	json_decref(status);
 	t->options.force = false; /* --force confirms the restore, and overrides no other guard */
-	return !t->error.kind && txn_lun_set_online(t, s->r->name, false);
+	return !t->error.kind && txn_require_unused(t, s->r->name) &&
+	       txn_lun_set_online(t, s->r->name, false);
 }
 
 static bool prepare_lun(struct txn *t, void *arg)
@@ -472,11 +474,14 @@ bool txn_restore(struct txn *t, const char *path, const struct txn_options *opti
 			      options,
 			      { r->name, &s, prepare_lun, fill_lun, is_same_lun, finish_lun },
 			      .path = path };
+	const bool takes_offline = r->online && !is_copy(r) && (options->force || options->dry_run);
 
 	txn_init(t, options);
-	if (load_versions(&s, options->dry_run, &t->error) && txn_fill(t, path, options, &s.fill) &&
+	if (load_versions(&s, options->dry_run, &t->error) &&
+	    (!takes_offline || txn_await_unused(options, r->name, &t->error)) &&
+	    txn_fill(t, path, options, &s.fill) &&
 	    (s.fill.mode == FILL_IN_PLACE || options->dry_run ||
-	     !txn_is_unservable(t, "its data is restored")))
+	     txn_verify_served(t, "its data is restored")))
 		describe_outcome(t, &s);
 	advise_on_state(&t->error, &s);
 	r->incomplete = s.fill.incomplete;

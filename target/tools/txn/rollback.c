@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "target/tools/txn/in_use.h"
 #include "target/tools/txn/ops.h"
 #include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
@@ -10,7 +11,8 @@
 struct step {
 	const struct txn_rollback *r;
 	bool online, resize;
-	bool changed; /* result */
+	bool was_online;  /* before the rollback; the step that takes the LUN offline sets it */
+	json_t *findings; /* result of a dry run with was_online; owned */
 };
 
 static bool check_snapshot(struct txn *t, const struct txn_rollback *r)
@@ -29,8 +31,13 @@ static bool edit_lun(struct txn *t, void *step)
 	const struct step *s = step;
 	const struct txn_rollback *r = s->r;
 
-	return (!r->admit || r->admit(t->options.arg)) && (s->online || check_snapshot(t, r)) &&
-	       txn_lun_set_online(t, r->lun, s->online) &&
+	if (r->admit && !r->admit(t->options.arg))
+		return false;
+	if (!s->online)
+		return check_snapshot(t, r) && txn_require_unused(t, r->lun) &&
+		       txn_lun_set_online(t, r->lun, false);
+	return (s->was_online ? txn_lun_back_online(t, r->lun)
+			      : txn_lun_set_online(t, r->lun, true)) &&
 	       (!s->resize || txn_lun_record_size(t, r->lun, r->size));
 }
 
@@ -40,16 +47,19 @@ static bool run_step(const char *path, const struct txn_options *options, struct
 	struct txn t;
 	const bool done = txn_run(&t, path, options, edit_lun, s);
 
-	s->changed = done && *t.diff;
+	if (done && !s->online && *t.diff) {
+		s->was_online = true;
+		s->findings = json_incref(t.findings);
+	}
 	txn_error_move(e, &t.error);
 	txn_end(&t);
 	return done;
 }
 
 static bool finish_rollback(const char *path, const struct txn_options *options,
-			    const struct txn_rollback *r, struct txn_error *e)
+			    const struct txn_rollback *r, bool was_online, struct txn_error *e)
 {
-	if (run_step(path, options, &(struct step){ r, true, r->size != 0 }, e))
+	if (run_step(path, options, &(struct step){ r, true, r->size != 0, was_online }, e))
 		return true;
 	if (!e->kind)
 		return false;
@@ -60,6 +70,19 @@ static bool finish_rollback(const char *path, const struct txn_options *options,
 			  r->size ? "repeat the rollback" : "use 'holdfast lun online'");
 }
 
+/* A wrong name is reported without a wait. */
+static bool await_hosts(const struct txn_options *options, const struct txn_rollback *r,
+			struct txn_error *e)
+{
+	struct txn t;
+
+	txn_init(&t, options);
+	check_snapshot(&t, r);
+	txn_error_move(e, &t.error);
+	txn_end(&t);
+	return !e->kind && txn_await_unused(options, r->lun, e);
+}
+
 bool txn_rollback(const char *path, const struct txn_options *options, const struct txn_rollback *r,
 		  json_t **job, struct txn_error *e)
 {
@@ -68,11 +91,12 @@ bool txn_rollback(const char *path, const struct txn_options *options, const str
 	bool done;
 
 	*job = NULL;
-	if (path && !run_step(path, options, &offline, e))
+	if (path && (!await_hosts(options, r, e) || !run_step(path, options, &offline, e)))
 		return false;
-	if (options->dry_run && offline.changed) {
+	if (options->dry_run && offline.was_online) {
 		*job = json_pack("{s:[s], s:s, s:b}", "luns", r->lun, "snapshot", r->snapshot,
 				 "dry_run", 1);
+		json_object_update_new(*job, offline.findings);
 		return true;
 	}
 	rq = json_pack("{s:s, s:s, s:s, s:b, s:b, s:b, s:o*}", "cmd", "snapshot rollback", "lun",
@@ -82,9 +106,9 @@ bool txn_rollback(const char *path, const struct txn_options *options, const str
 	if (!path || options->dry_run)
 		return done;
 	if (done)
-		return finish_rollback(path, options, r, e);
+		return finish_rollback(path, options, r, offline.was_online, e);
 	/* Also after a failure: the daemon does not serve a disk that is restored only in part. */
-	if (r->keep_online || (offline.changed && e->kind != TXN_TIMEOUT))
-		run_step(path, options, &(struct step){ r, true }, e);
+	if (r->keep_online || (offline.was_online && e->kind != TXN_TIMEOUT))
+		run_step(path, options, &(struct step){ r, true, false, offline.was_online }, e);
 	return false;
 }

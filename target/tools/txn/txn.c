@@ -291,17 +291,17 @@ static bool check_served(struct txn *t, json_t *result)
 	       blame_disk_key(t);
 }
 
-/* The daemon is forced when the purpose is to end sessions, but that confirms no other effect. */
+/* The daemon is forced for the intended effect, but that confirms no other effect. */
 static bool check_other_effects(struct txn *t, json_t *result)
 {
 	json_t *reasons, *effect;
 	size_t i;
 
-	if (!t->goal.ends_sessions)
+	if (!t->goal.intended)
 		return true;
 	reasons = json_array();
 	json_array_foreach(json_object_get(result, "effects"), i, effect) {
-		if (!strcmp(json_get_text(effect, "effect"), "shut_out"))
+		if (!strcmp(json_get_text(effect, "effect"), t->goal.intended))
 			json_object_set_new(effect, "force", json_false());
 		if (json_is_true(json_object_get(effect, "force")))
 			json_array_append(reasons, json_object_get(effect, "text"));
@@ -315,7 +315,7 @@ static bool check_other_effects(struct txn *t, json_t *result)
 
 static bool is_forced(const struct txn *t)
 {
-	return t->options.force || t->options.dry_run || t->goal.ends_sessions;
+	return t->options.force || t->options.dry_run || t->goal.intended;
 }
 
 /* The first generation needs a text in any case. */
@@ -427,7 +427,17 @@ static bool needs_dry_run(const struct txn *t)
 	const struct txn_goal *g = &t->goal;
 
 	return !t->shared || t->options.dry_run || g->prepare || g->before_apply || g->must_serve ||
-	       g->ends_sessions;
+	       g->intended;
+}
+
+static void add_findings(struct txn *t)
+{
+	const char *key;
+	json_t *value;
+
+	json_object_foreach(t->findings, key, value)
+		json_array_extend(json_object_get(t->result, key), value);
+	json_object_update_missing(t->result, t->findings);
 }
 
 bool txn_commit(struct txn *t)
@@ -460,6 +470,7 @@ bool txn_commit(struct txn *t)
 		*t->diff = '\0';
 	if (t->result && !t->options.dry_run)
 		verify(t);
+	add_findings(t);
 	assert(t->result || t->error.kind);
 	return !t->error.kind;
 }
@@ -477,6 +488,7 @@ void txn_end(struct txn *t)
 	txn_error_free(&t->undo_error);
 	json_decref(t->result);
 	json_decref(t->unfinished);
+	json_decref(t->findings);
 	json_decref(t->files);
 	free(t->diff);
 	free(t->goal.lun);

@@ -47,8 +47,9 @@ struct txn_options {
 	 */
 	json_t *(*request)(void *arg, json_t *rq);
 	/*
-	 * Called between two polls of a job (txn_job.h), but never while the configuration is
-	 * locked. It sleeps for `us` microseconds, or returns false to stop waiting. May be NULL.
+	 * Called between two polls of a job (txn_job.h) or, with job NULL, of a LUN (in_use.h), but
+	 * never while the configuration is locked. It sleeps for `us` microseconds, or returns
+	 * false to stop waiting. May be NULL.
 	 */
 	bool (*pause)(void *arg, const json_t *job, unsigned us);
 	bool patient; /* wait for a job that has made no progress for a minute */
@@ -68,12 +69,12 @@ struct txn;
 
 /* What an operation requires of txn_commit(), beyond a valid configuration. */
 struct txn_goal {
-	char *lun;	    /* the LUN that it is about, or NULL; owned */
-	uint64_t size;	    /* bytes that the LUN is to have */
-	bool must_serve;    /* refuse if the check predicts that the LUN cannot be opened */
-	bool planned;	    /* the LUN's file is made later, so it is not reported as missing */
-	bool ends_sessions; /* that is its purpose, so that effect alone needs no force */
-	bool must_finish;   /* fail with TXN_UNFINISHED while revoked writes can still land */
+	char *lun;	      /* the LUN that it is about, or NULL; owned */
+	uint64_t size;	      /* bytes that the LUN is to have */
+	bool must_serve;      /* refuse if the check predicts that the LUN cannot be opened */
+	bool planned;	      /* the LUN's file is made later, so it is not reported as missing */
+	bool must_finish;     /* fail with TXN_UNFINISHED while revoked writes can still land */
+	const char *intended; /* the name of an effect on hosts that needs no force, or NULL */
 	/* These may be NULL, and set the error. Before the check, when the file is staged. */
 	bool (*prepare)(struct txn *t);
 	/* Follows prepare(), unless that fails, this is a dry run, or the outcome is unknown. */
@@ -115,6 +116,7 @@ struct txn {
 	bool lost_race;
 	bool verbatim;	    /* the user wrote the whole text, so errors keep their line numbers */
 	bool prepared;	    /* goal.prepare() has succeeded */
+	json_t *findings;   /* members for the result, whose lists they extend; or NULL */
 	json_t *unfinished; /* what the daemon reported before the change */
 };
 

@@ -58,8 +58,8 @@ bool txn_is_unserved(const struct txn *t, json_t *result);
 bool txn_may_come_later(struct txn *t);
 /* Returns true, with t->error set, if t->goal.lun cannot be served until somebody acts. */
 bool txn_is_unservable(struct txn *t, const char *advice);
-/* Whether an entry of "lun list" is not served here for a reason that may end by itself. */
-bool txn_lun_is_pending(const json_t *status);
+/* For a change that stays. Also fails if the reason may end by itself, such as a lock. */
+bool txn_verify_served(struct txn *t, const char *advice);
 /* The name of the LUN's image, or of its file without directory and extension; or "". */
 void txn_store_base(const struct txn *t, const struct txn_lun *l, char base[NAME_MAX + 1]);
 /*

@@ -30,10 +30,11 @@ enum txn_error_kind {
  */
 struct txn_error {
 	enum txn_error_kind kind;
-	char *message;	 /* what went wrong */
-	char *advice;	 /* what to do about it, or NULL */
-	json_t *details; /* array of lines, such as the check's errors; or NULL */
-	char field[64];	 /* the key, option or argument at fault, as in holdfast(8); or "" */
+	char *message;	  /* what went wrong */
+	char *advice;	  /* what to do about it, or NULL */
+	json_t *details;  /* array of lines, such as the check's errors; or NULL */
+	json_t *activity; /* of a LUN that is in use (in_use.h), or NULL */
+	char field[64];	  /* the key, option or argument at fault, as in holdfast(8); or "" */
 };
 
 /*
@@ -66,7 +67,7 @@ void txn_error_free(struct txn_error *e);
 const char *txn_error_code(enum txn_error_kind kind);
 /*
  * Returns {"error": {"code": ..., "message": ..., "advice": ..., "details": [...]}} as a new
- * reference. advice is null if there is none. e must be set.
+ * reference. advice is null if there is none. It may also have "activity". e must be set.
  */
 json_t *txn_error_json(const struct txn_error *e);
 /* The kind of an answer of the control socket that is not "ok". */

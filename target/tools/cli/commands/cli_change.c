@@ -234,7 +234,7 @@ int cli_lun_offline(const struct cli_args *a)
 {
 	struct txn t;
 
-	return CLI_TXN(&t, a, txn_lun_set_online(&t, a->v[0], false));
+	return CLI_TXN(&t, a, txn_lun_offline(&t, a->v[0]));
 }
 
 int cli_lun_online(const struct cli_args *a)

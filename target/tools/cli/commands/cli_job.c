@@ -84,7 +84,7 @@ bool cli_job_report(struct cli_job *j, struct txn_error *e)
 	txn_error_free(e);
 	if (lost)
 		cli_notice("the outcome of the job is not known");
-	if ((lost || (kind && stopped_by)) && !j->args->dry_run)
+	if ((lost || (kind && stopped_by && j->state)) && !j->args->dry_run)
 		cli_notice("%s", j->unattended);
 	return !kind;
 }

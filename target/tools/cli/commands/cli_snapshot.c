@@ -155,7 +155,9 @@ int cli_snapshot_delete(const struct cli_args *a)
 
 static void print_rolled_back(const struct cli_args *a, json_t *job)
 {
-	char lun[TEXT_MAX];
+	char lun[TEXT_MAX], text[2048];
+	json_t *warning;
+	size_t i;
 
 	cli_text(json_array_get(cli_at(job, "luns"), 0), CLI_TEXT, lun, sizeof(lun));
 	printf("%s %s back to %s\n", a->dry_run ? "would roll" : "rolled", lun,
@@ -165,6 +167,8 @@ static void print_rolled_back(const struct cli_args *a, json_t *job)
 				     !(cli_at(job, "job") || cli_flag(a, "no-snapshot"))
 			     ? "its present data would be kept as a snapshot"
 			     : "its present data would be lost");
+		json_array_foreach(cli_at(job, "warnings"), i, warning)
+			printf("WARNING: %s\n", cli_text(warning, CLI_TEXT, text, sizeof(text)));
 		return;
 	}
 	if (json_is_string(cli_at(job, "result")))

@@ -96,6 +96,7 @@ void cli_error_keep(const struct txn_error *e)
 		return;
 	txn_fail_advice(&kept, e->kind, e->advice, "%s", e->message);
 	kept.details = json_incref(e->details);
+	kept.activity = json_incref(e->activity);
 	txn_blame(&kept, e->field);
 }
 

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/txn/in_use.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+#include "target/base/min.h"
+#include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/txn_request.h"
+
+enum { POLL_MS = 200, HOSTS_SHOWN = 8 };
+
+static json_t *ask_activity(struct txn *t, const char *lun)
+{
+	json_t *result = txn_request(t, json_pack("{s:s, s:s}", "cmd", "lun activity", "lun", lun),
+				     &t->error);
+
+	/* A daemon of version 0.5.0 cannot tell. The operation itself reports a missing LUN. */
+	if (t->error.kind == TXN_UNSUPPORTED || t->error.kind == TXN_NOT_FOUND)
+		txn_error_free(&t->error);
+	return result;
+}
+
+/* Returns "activity" of holdfast-control(7) as a new reference; or NULL, perhaps with an error. */
+static json_t *watch_lun(struct txn *t, const char *lun)
+{
+	json_t *activity = ask_activity(t, lun);
+	const uint64_t before = json_get_int(activity, "last_ms");
+	uint64_t left;
+
+	while ((left = json_get_int(activity, "wait_ms")) &&
+	       json_get_int(activity, "last_ms") <= before) {
+		const unsigned us = (unsigned)min_u64(left, POLL_MS) * 1000;
+
+		json_decref(activity);
+		if (!t->options.pause)
+			usleep(us);
+		else if (!t->options.pause(t->options.arg, NULL, us))
+			txn_fail(&t->error, TXN_TIMEOUT, "interrupted; nothing was changed");
+		activity = t->error.kind ? NULL : ask_activity(t, lun);
+	}
+	json_object_del(activity, "last_ms");
+	json_object_del(activity, "wait_ms");
+	json_put_bool(activity, "in_use", left);
+	return activity;
+}
+
+static bool is_set(const json_t *object, const char *member)
+{
+	return json_is_true(json_object_get(object, member));
+}
+
+/* ---- reports --------------------------------------------------------------------------------- */
+
+/* The first that has a host gives the reason of a refusal. */
+static const struct role {
+	const char *list;
+	bool active;
+	const char *text;
+} roles[] = {
+	{ "writers", true, "is in use: it is being written by" },
+	{ "holders", true, "is in use: its reservation is defended by" },
+	{ "writers", false, "was recently written by" },
+	{ "holders", false, "is reserved by" },
+};
+
+/* Returns a new array of initiator names. */
+static json_t *hosts_in(const json_t *activity, const struct role *r)
+{
+	json_t *names = json_array(), *host;
+	size_t i;
+
+	json_array_foreach(json_object_get(activity, r->list), i, host)
+		if (is_set(host, "active") == r->active)
+			json_array_append(names, json_object_get(host, "initiator"));
+	return names;
+}
+
+static json_t *sentence_of(const char *lun, const struct role *r, const json_t *names)
+{
+	const size_t n = json_array_size(names);
+	json_t *text = json_sprintf("LUN %s %s", lun, r->text);
+
+	for (size_t i = 0; text && i < n && i <= HOSTS_SHOWN; i++) {
+		const char *head = json_string_value(text);
+		json_t *longer =
+			i == HOSTS_SHOWN
+				? json_sprintf("%s and %zu more", head, n - i)
+				: json_sprintf("%s%s %s", head, i ? "," : "",
+					       json_string_value(json_array_get(names, i)));
+
+		json_decref(text);
+		text = longer;
+	}
+	return text;
+}
+
+/* Returns a new array of lines. If the LUN is in use, the first one says why. */
+static json_t *describe_hosts(const json_t *activity, const char *lun)
+{
+	json_t *lines = json_array();
+
+	for (const struct role *r = roles; r < roles + sizeof(roles) / sizeof(roles[0]); r++) {
+		json_t *names = hosts_in(activity, r);
+
+		if (!r->active && is_set(activity, "in_use") && !json_array_size(lines))
+			json_array_append_new(
+				lines,
+				json_sprintf("LUN %s is in use: a host may be reconnecting", lun));
+		if (json_array_size(names))
+			json_array_append_new(lines, sentence_of(lun, r, names));
+		json_decref(names);
+	}
+	return lines;
+}
+
+/* Turns the first warning into an effect, which is how a dry run says that it needs force. */
+static void report_effect(struct txn *t, const json_t *activity, const char *lun)
+{
+	json_t *warnings = json_object_get(t->findings, "warnings");
+	json_t *names = hosts_in(activity, &roles[0]);
+	struct txn_lun l;
+
+	if (!json_array_size(names)) {
+		json_decref(names);
+		names = hosts_in(activity, &roles[1]);
+	}
+	txn_find_lun(t, lun, &l);
+	json_object_set_new(t->findings, "effects",
+			    json_pack("[{s:s, s:s, s:I, s:s, s:o, s:b, s:O}]", "effect", "in_use",
+				      "target", txn_text(t, l.target, "name"), "lun",
+				      strtoll(txn_text(t, l.map, "lun") ?: "", NULL, 10), "name",
+				      l.name, "initiators", names, "force", true, "text",
+				      json_array_get(warnings, 0)));
+	json_array_remove(warnings, 0);
+}
+
+/* ---- the rule -------------------------------------------------------------------------------- */
+
+static bool check_unused(struct txn *t, const char *lun, bool forcible)
+{
+	json_t *activity = watch_lun(t, lun);
+	const bool in_use = is_set(activity, "in_use");
+
+	if (in_use && !(forcible && t->options.dry_run)) {
+		txn_fail_details(&t->error, forcible ? TXN_NEEDS_FORCE : TXN_REFUSED, NULL,
+				 describe_hosts(activity, lun));
+		txn_advise(
+			&t->error,
+			"nothing was changed. Unmount it on all hosts, or take it offline in their "
+			"cluster. 'holdfast lun offline --force %s' cuts them off",
+			lun);
+		t->error.activity = json_incref(activity);
+	} else if (activity && t->options.dry_run) {
+		t->findings = json_pack("{s:O, s:o}", "activity", activity, "warnings",
+					describe_hosts(activity, lun));
+		if (in_use)
+			report_effect(t, activity, lun);
+	}
+	json_decref(activity);
+	return !t->error.kind;
+}
+
+bool txn_require_unused(struct txn *t, const char *lun)
+{
+	return check_unused(t, lun, false);
+}
+
+bool txn_confirm_in_use(struct txn *t, const char *lun)
+{
+	return (t->options.force && !t->options.dry_run) || check_unused(t, lun, true);
+}
+
+bool txn_await_unused(const struct txn_options *options, const char *lun, struct txn_error *e)
+{
+	struct txn t;
+
+	txn_init(&t, options);
+	t.options.pause = options->pause;
+	txn_require_unused(&t, lun);
+	txn_error_move(e, &t.error);
+	txn_end(&t);
+	return !e->kind;
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The one rule for delete, rollback, restore and offline: a LUN is in use if a host writes to it,
+ * or the holder of its reservation sends a reservation command, while the operation watches.
+ *
+ * Earlier activity proves nothing, because the host may have unmounted or died since. It only makes
+ * the operation watch until the LUN has been quiet for some seconds (control/control_activity.c).
+ * So these functions block, except for a LUN that is idle, offline or does not exist.
+ */
+#ifndef TARGET_TXN_IN_USE_H
+#define TARGET_TXN_IN_USE_H
+
+#include "target/tools/txn/txn.h"
+
+/* Fails with TXN_REFUSED if the LUN is in use, also with `force` or `dry_run`. */
+bool txn_require_unused(struct txn *t, const char *lun);
+/* The same before a transaction, which then need not wait under its lock. Uses options->pause. */
+bool txn_await_unused(const struct txn_options *options, const char *lun, struct txn_error *e);
+/* Fails with TXN_NEEDS_FORCE instead. With `force` it passes, and a dry run lists an effect. */
+bool txn_confirm_in_use(struct txn *t, const char *lun);
+
+#endif
