@@ -239,14 +239,16 @@ everything above 68.7 s. Empty buckets at the end are omitted.
 - *effects*: the effects on hosts. Each has:
 	- *effect*: "other_disk", "same_signature", "loses_reservation", "loses_registration",
 	  "loses_disk", "offline", "read_only", "moved", "writable", "gets_disk", "shut_out",
-	  "reconnects", "no_chap", "other_credentials", "previous_secret" or "withheld";
+	  "reconnects", "no_chap", "other_credentials", "previous_secret", "withheld" or "in_use";
 	- *target*, *lun* (the number that these hosts see) and *name*; the last two are null if the
 	  effect concerns the whole target;
 	- *initiators*, *force* (whether the effect needs *--force*) and *text*. For
 	  "same_signature", the initiators can be patterns.
 
 The commands that edit the file also return *dry_run*, *diff* (of the file, without secrets) and
-*note* (a message, or null). With *--generate* they return *user* and *secret*.
+*note* (a message, or null). With *--generate* they return *user* and *secret*. A dry run that takes
+a LUN offline or deletes it, and the error for a LUN in use, have *activity*: *in_use*, and the lists
+*holders* and *writers*, with *initiator* and *active* (in the last 6 s).
 
 ## upgrade
 
@@ -514,7 +516,7 @@ the new program.
 
 The commands that edit the configuration file are not available on the socket: *holdfast* edits the
 file itself, and then sends *reload*. The requests *lun delete*, *lun purge*, *cluster config*,
-*cluster commit*, *cluster check* and *cluster await* are internal.
+*lun activity*, *cluster commit*, *cluster check* and *cluster await* are internal.
 
 Two requests are cheap enough for a program that polls a daemon with thousands of LUNs:
 

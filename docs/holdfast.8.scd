@@ -355,7 +355,7 @@ shows their progress on standard error. If you interrupt it, the job continues.
 *snapshot rollback* *--force* [*--no-snapshot*] [*--online*] _LUN_@_NAME_
 	Replaces the data of a LUN with that of a snapshot. Unmount the LUN on all hosts and take it
 	offline first. The LUN keeps its identity, size and present reservations, and stays offline.
-	With *--online*, the command takes the unmounted LUN offline itself, and brings it online.
+	With *--online*, the command does *lun offline* and *lun online*, unless the LUN is in use.
 
 	The present data is first kept as the snapshot before-rollback-_TIME_, unless you give
 	*--no-snapshot*. If a rollback does not end, for example after a crash, the LUN is not
@@ -849,16 +849,21 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	READY, and reservations are kept. *lun online* returns the LUN to service. Both act on all
 	gateways; to free one gateway, use *cluster move*.
 
+	A LUN is *in use* while a host keeps writing, or its reservation holder keeps sending
+	reservation commands, even READ KEYS. Then *lun offline* needs *--force*, and *lun delete*,
+	rollback and restore are refused. They wait until the LUN has been quiet for 6 s, and fail
+	at any such activity meanwhile. Dry runs name the holder and the writers of the last minute.
+
 	*lun offline* exits with 1 if the backing store has not completed all I/O within 8 s, or if
 	the final flush failed. Do not touch the backing store until the command succeeds. *lun
-	online* exits with 1 if the backing store cannot be opened, unless *--force* is given. In
+	online* exits with 1 if the backing store is locked or cannot be opened, unless forced. In
 	both cases the configuration change remains.
 
 	A qcow2 overlay and its base must not both be online. Without *--force*, *lun online*
 	refuses the second one and leaves it offline.
 
 *lun remove* *--force* _LUN_
-	Removes a LUN, but keeps its backing store. A LUN that is in use or reserved must be taken
+	Removes a LUN, but keeps its backing store. One that hosts have accessed or reserved must go
 	offline first. If you add the same file again under the same LUN name, it regains its
 	identity and its reservations. Any other file under that name is a new disk.
 
@@ -871,7 +876,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	and is required without a terminal. On a gateway it destroys the image for all.
 
 	Hosts may be logged in and may have used the LUN, so remove their devices first. Even with
-	*--force*, the command refuses a LUN that is reserved, or has I/O or a snapshot job in
+	*--force*, the command refuses a LUN that is in use, reserved, or has I/O or a snapshot job in
 	progress. It also refuses while a snapshot is served as a
 	LUN, was made by *snapshots.create*, or has a clone in Ceph. Clones of a file are
 	independent, and stay.
@@ -1023,9 +1028,9 @@ daemon does not have its backing store open, for example while the LUN is offlin
 :  *--force*
 |  The same, but the host has logged out, and has not logged in again
 :  listed
-|  An online LUN that is in use or reserved is removed, renumbered or replaced
+|  An online LUN that hosts have accessed or reserved is removed, renumbered or replaced
 :  refused: take it offline first
-|  The same, but the LUN is neither in use nor reserved
+|  The same, but the LUN is neither accessed nor reserved
 :  *--force*
 |  A logged-in host loses a LUN, or loses a session and cannot log in again
 :  *--force*
