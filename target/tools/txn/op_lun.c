@@ -56,13 +56,16 @@ static bool is_being_opened(const struct txn *t, const json_t *status)
 	return txn_string_is(status, "state", "opening");
 }
 
-/* As lun_status(), after some seconds at most for the LUN to open. */
-static json_t *settled_status(struct txn *t)
+/* As lun_status(), after up to 5 s for the LUN to open. patient: even if it is slow. */
+static json_t *settled_status(struct txn *t, bool patient)
 {
 	enum { POLLS = 100, POLL_US = 50000 };
 	json_t *status = lun_status(t);
 
-	for (unsigned i = 0; i < POLLS && is_being_opened(t, status); i++) {
+	for (unsigned i = 0; i < POLLS; i++) {
+		if (!is_being_opened(t, status) &&
+		    !(patient && txn_string_is(status, "state", "no_answer")))
+			break;
 		usleep(POLL_US);
 		json_decref(status);
 		status = lun_status(t);
@@ -82,7 +85,7 @@ static bool fail_unserved(struct txn *t, const json_t *status, const char *advic
 
 bool txn_is_unservable(struct txn *t, const char *advice)
 {
-	json_t *status = settled_status(t);
+	json_t *status = settled_status(t, false);
 	const bool unservable = health_lun_unusable(status) && !health_lun_pending(status);
 
 	if (unservable)
@@ -93,7 +96,7 @@ bool txn_is_unservable(struct txn *t, const char *advice)
 
 bool txn_verify_served(struct txn *t, const char *advice)
 {
-	json_t *status = settled_status(t);
+	json_t *status = settled_status(t, true);
 
 	if (health_lun_unusable(status))
 		fail_unserved(t, status, advice);
