@@ -167,9 +167,11 @@ bool txn_require_unused(struct txn *t, const char *lun)
 	return check_unused(t, lun, false);
 }
 
-bool txn_confirm_in_use(struct txn *t, const char *lun)
+bool txn_lun_offline(struct txn *t, const char *lun)
 {
-	return (t->options.force && !t->options.dry_run) || check_unused(t, lun, true);
+	if (!txn_lun_set_online(t, lun, false))
+		return false;
+	return (t->options.force && !t->options.dry_run) || check_unused(t, t->goal.lun, true);
 }
 
 bool txn_await_unused(const struct txn_options *options, const char *lun, struct txn_error *e)

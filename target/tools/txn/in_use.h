@@ -16,7 +16,6 @@
 bool txn_require_unused(struct txn *t, const char *lun);
 /* The same before a transaction, which then need not wait under its lock. Uses options->pause. */
 bool txn_await_unused(const struct txn_options *options, const char *lun, struct txn_error *e);
-/* Fails with TXN_NEEDS_FORCE instead. With `force` it passes, and a dry run lists an effect. */
-bool txn_confirm_in_use(struct txn *t, const char *lun);
+/* txn_lun_offline() (ops.h) needs `force` instead, which its dry run lists as an effect. */
 
 #endif

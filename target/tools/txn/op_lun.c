@@ -11,7 +11,6 @@
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
-#include "target/tools/txn/in_use.h"
 #include "target/tools/txn/txn_edit.h"
 #include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
@@ -537,11 +536,6 @@ bool txn_lun_set_online(struct txn *t, const char *lun, bool online)
 	if (online && !edit_has_comment(&t->edit, l.map, "online"))
 		return txn_edited(t, edit_unset(&t->edit, l.map, "online"));
 	return txn_set(t, l.map, "online", json_boolean(online));
-}
-
-bool txn_lun_offline(struct txn *t, const char *lun)
-{
-	return txn_lun_set_online(t, lun, false) && txn_confirm_in_use(t, t->goal.lun);
 }
 
 bool txn_lun_back_online(struct txn *t, const char *lun)
