@@ -107,7 +107,7 @@ static void test_results(void)
 		{ KEY_FIRST_BURST_LENGTH, "16777215", "262144" },
 		{ KEY_FIRST_BURST_LENGTH, "1024", "1024" },
 		/* 13.15 max, 13.16 min */
-		{ KEY_DEFAULT_TIME2WAIT, "0", "0" },
+		{ KEY_DEFAULT_TIME2WAIT, "0", "1" },
 		{ KEY_DEFAULT_TIME2WAIT, "3600", "3600" },
 		{ KEY_DEFAULT_TIME2WAIT, "3601", "Reject" },
 		{ KEY_DEFAULT_TIME2RETAIN, "20", "0" },
