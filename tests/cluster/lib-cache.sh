@@ -183,6 +183,10 @@ hf_root_build_systemd() {
 	hf_root_build_full "$1"
 }
 
+hf_root_build_host() {
+	hf_root_build_full "$1"
+}
+
 hf_root_build_debian13() {
 	HF_SUITE=trixie hf_root_build_full "$1"
 }

@@ -4,6 +4,7 @@
 #
 #	systemd_begin			skips the scenario if the daemon cannot run in guests, and copies what they need
 #	systemd_boot NODE COMMANDS	installs Holdfast in a booted guest, runs the commands, and starts systemd
+#	systemd_start NODE		only starts systemd
 #	systemd_says NODE COMMANDS	like guest_says, in the namespaces in which systemd is process 1
 # shellcheck disable=SC2016,SC2034 # guests expand their commands; lib.sh reads the variables
 
@@ -16,8 +17,12 @@ systemd_boot() {
 	package_install "$1" holdfast
 	guest "$1" 'uname -n >/etc/hostname
 		'"$2"'
-		systemctl mask iscsid.socket {iscsid,open-iscsi,e2scrub_reap,ssh,systemd-{udevd,udev-trigger}}.service {getty,timers}.target
-		mount -t cgroup2 none /sys/fs/cgroup
+		systemctl mask iscsid.socket {iscsid,open-iscsi,e2scrub_reap,ssh,systemd-{udevd,udev-trigger}}.service {getty,timers}.target'
+	systemd_start "$1"
+}
+
+systemd_start() {
+	guest "$1" 'mount -t cgroup2 none /sys/fs/cgroup
 		container=other setsid unshare --pid --fork --mount-proc /lib/systemd/systemd --unit=multi-user.target --show-status=no &
 		wait_for test -S /run/systemd/journal/stdout'
 	systemd_says "$1" 'wait_for systemctl is-active multi-user.target

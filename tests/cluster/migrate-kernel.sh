@@ -16,7 +16,7 @@ vm_serve
 v_make
 bundle "$(command -v qemu-pr-helper)"
 # shellcheck disable=SC2034 # lib-kvm.sh uses it
-v_disks=$(guide proxmox-libvirt kernel-options)
+v_disks="$(guide proxmox-libvirt names); $(guide proxmox-libvirt kernel-options)"
 
 for host in a b; do
 	HF_GUEST_MEMORY=700M guest_boot $host

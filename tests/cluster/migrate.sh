@@ -18,7 +18,7 @@ say "host a logs in to the LUNs with its kernel"
 guest_boot a
 guest a 'initiator_start; /lib/systemd/systemd-udevd --daemon'
 deliver a kvm1
-guest a "udevadm settle; $(guide proxmox-libvirt lvm)"
+guest a "udevadm settle; $(guide proxmox-libvirt names); $(guide proxmox-libvirt lvm)"
 guest a 'vgs --noheadings -o name | grep -w vms'
 guest_kill a
 

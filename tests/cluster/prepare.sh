@@ -41,6 +41,7 @@ HF_ROOT_KIND=small hf_root_make
 if [ $# = 0 ]; then
 	HF_LINUX=6.1 hf_uml_make
 	HF_ROOT_KIND=systemd hf_root_make
+	HF_ROOT_KIND=host hf_root_make
 	HF_ROOT_KIND=shares hf_root_make
 	HF_ROOT_KIND=debian13 hf_root_make
 	hf_third_vote_make bookworm

@@ -131,12 +131,12 @@ class LinuxScript(CommandTest):
         self.root = self.dir / "host"
         self.etc = self.root / "etc"
         (self.etc / "iscsi").mkdir(parents=True)
-        for program in "iscsiadm", "systemctl", "multipath", "multipathd":
+        for program in "iscsiadm", "systemctl", "multipath", "multipathd", "udevadm", "findmnt", "lsblk", "dmsetup", "vgchange":
             (self.root / program).symlink_to(os.path.abspath("tests/commands/linux_host.sh"))
 
     def run_script(self, text, *options, iqn=f"{IQN}:a", **mock):
         (self.etc / "iscsi/initiatorname.iscsi").write_text(f"# InitiatorName=other\nInitiatorName={iqn}\n")
-        return subprocess.run(["sh", "-s", "--", "--wait=120", *options], input=re.sub("/(etc|sys)/", r"\1/", text), cwd=self.root,
+        return subprocess.run(["sh", "-s", "--", "--wait=120", *options], input=re.sub("/(etc|sys|proc)/", r"\1/", text), cwd=self.root,
                               env={"PATH": f"{self.root}:/usr/bin:/bin", **mock}, capture_output=True, text=True, check=False)
 
     def says(self, status, text, *options, **mock):
@@ -150,6 +150,70 @@ class LinuxScript(CommandTest):
     def two_portals(self):
         self.text("portal", "add", "second", f"listen=127.0.0.2:{ISCSI_PORT}", "group=2")
         return self.text("host", "script", "a")
+
+    def hold_first_disk(self, name, uuid):
+        holder = next(self.root.glob("sys/**/sd1")) / "holders/dm-0/dm"
+        holder.mkdir(parents=True)
+        (holder / "name").write_text(f"{name}\n")
+        (holder / "uuid").write_text(f"{uuid}\n")
+
+    def test_volumes_on_a_single_path(self):
+        script = self.two_portals()
+        self.says(0, script)
+        self.hold_first_disk("vms-web", "LVM-1")
+        self.assertIn("Needed: move the volume group vms", self.says(1, script, "--check"))
+        self.assertIn("vms-web uses only the path sd1", self.says(1, script, BUSY="yes"))
+        self.says(0, script)
+        self.hold_first_disk("secret", "CRYPT-1")
+        self.assertIn("secret uses only the path sd1", self.says(1, script))
+
+    def test_a_path_for_booting_gets_only_the_secret(self):
+        script = self.two_portals()
+        self.says(0, script)
+        record = min(self.etc.glob("nodes/*"))
+        for key in "node.startup", "node.conn[0].startup":
+            before = f"#\n{key} = onboot\nnode.conn[0].timeo.noop_out_timeout = 0\n"
+            record.write_text(before)
+            self.assertIn("initramfs", self.says(0, script))
+            self.assertEqual(re.subn(r"node.session.auth.*\n", "", record.read_text()), (before, 5))
+
+    def test_a_system_disk_that_the_initramfs_has_connected(self):
+        self.says(0, self.text("host", "script", "a"))
+        record, = self.etc.glob("nodes/*")
+        record.unlink()
+        script, before = self.two_portals(), self.files()
+        self.assertIn("without multipath", self.says(1, script, SYSTEM="sd1"))
+        self.assertEqual(self.files(), before)
+        self.hold_first_disk("root", "mpath-3")
+        self.says(0, script, SYSTEM="sd1")
+        self.assertIn("node.startup = onboot", record.read_text())
+        self.assertIn("no_path_retry queue", self.files("multipath/*/*"))
+
+    def test_a_mount_by_path_prevents_multipath(self):
+        line = f"/dev/disk/by-path/ip-127.0.0.1:3260-iscsi-{IQN}:kvm-lun-0 /srv ext4 _netdev\n"
+        (self.etc / "fstab").write_text(line)
+        self.says(0, self.text("host", "script", "a"))
+        script, before = self.two_portals(), self.files()
+        self.assertIn("fstab has a by-path name", self.says(1, script))
+        self.assertEqual(self.files(), before)
+        (self.etc / "fstab").write_text("#" + line + line.replace(":kvm", ":other"))
+        self.says(0, script)
+
+    def test_multipathd_claims_no_other_disks(self):
+        script, conf = self.two_portals(), self.etc / "multipath.conf"
+        self.says(0, script)
+        self.assertIn("find_multipaths strict", conf.read_text())
+        self.assertIn(f"-iscsi-{IQN}:kvm-lun-", self.files("udev/*/*"))
+        conf.write_text("# edited\n")
+        (self.etc / "start/multipathd").unlink()
+        self.says(0, script)
+        self.assertEqual(conf.read_text(), "# edited\n")
+        conf.unlink()
+        self.says(0, script)
+        self.assertFalse(conf.exists())
+        (self.etc / "iscsi/holdfast.conf").write_text("multipath=no\n")
+        self.says(0, script)
+        self.assertEqual(self.files("udev/*/*"), "")
 
     def test_a_check_and_a_repeat_change_nothing(self):
         script = self.two_portals()
@@ -246,7 +310,16 @@ class LinuxScript(CommandTest):
             self.config.write_text(self.configuration().replace("127.0.0.1", listen))
             self.start_daemon()
             self.assertIn("address=ADDRESS", self.refused(2, "bad_argument", "host", "script", "a"))
-            self.assertIn(f"portal in '{portal}:{ISCSI_PORT},1';", self.text("host", "script", "a", f"address={portal.strip('[]')}"))
+            one, two = (self.holdfast("host", "script", "a", f"address={portal.strip('[]')}{more}") for more in ("", ",192.0.2.2"))
+            self.assertIn(f"portal in '{portal}:{ISCSI_PORT},1';", one.out)
+            self.assertIn("no multipath", one.err)
+            self.assertIn(f"portal in '{portal}:{ISCSI_PORT},1' '192.0.2.2:{ISCSI_PORT},1';", two.out)
+            self.assertEqual(("multipath=yes" in two.out, two.err), (True, ""))
+        for bad in "192.0.2.1,", ",", "192.0.2.1,192.0.2.1":
+            self.refused(2, "bad_argument", "host", "script", "a", f"address={bad}")
+        self.text("portal", "add", "second", f"listen=0.0.0.0:{ISCSI_PORT}", "group=2")
+        self.assertIn(f"portal in '[2001:db8::1]:{ISCSI_PORT},1' '192.0.2.1:{ISCSI_PORT},2';",
+                      self.text("host", "script", "a", "address=192.0.2.1,2001:db8::1"))
 
     def test_secrets_that_open_iscsi_would_trim(self):
         for secret in " space-before", "a-space-after ":

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# iscsiadm, systemctl, multipath and multipathd for host_secrets.py, selected by the name of a link. Their state is in the working directory,
+# The programs of a Linux host for host_secrets.py, selected by the name of a link. Their state is in the working directory,
 # which also has etc/ and sys/. Each target has one disk, of $VENDOR. Logins fail at the portal $DOWN, and with $BUSY no map can be made.
-# tests/cluster/host-script.sh has the real programs.
+# The operating system is on the disk $SYSTEM. tests/cluster/host-{script,systemd}.sh have the real programs.
 put() { mkdir -p "${1%/*}" && echo "$2" >"$1"; }
 
 log_in() {
@@ -20,7 +20,7 @@ log_in() {
 	put "$device/type" 0
 	put "$device/state" running
 	put "$device/vendor" "${VENDOR:-HOLDFAST}"
-	put "$device/block/sd$n" ''
+	put "$device/block/sd$n/dev" ''
 	echo "sd$n 3$(echo "$target" | md5sum | cut -c-32)" >>disks
 }
 
@@ -49,7 +49,10 @@ case "${0##*/} $*" in
 'systemctl is-active'*) [ -e "etc/start/$3" ] ;;
 'systemctl enable'* | 'systemctl start'*) put "etc/$1/$2" '' ;;
 'systemctl restart --no-block'*) put "etc/start/$3" '' ;;
-'systemctl daemon-reload') ;;
+'systemctl daemon-reload' | 'udevadm control --reload' | findmnt*) ;;
+lsblk*) echo "${SYSTEM:-vda}" ;;
+'dmsetup splitname'*) echo "${5%-*}" ;;
+'vgchange --refresh vms') [ -z "${BUSY:-}" ] && rm -r sys/class/iscsi_session/*/device/*/*/block/*/holders ;;
 'multipath -a'*) echo "$2" >>etc/wwids ;;
 'multipathd reconfigure') [ -n "${BUSY:-}" ] || [ ! -e etc/wwids ] || cp etc/wwids maps ;;
 'multipathd show paths'*)

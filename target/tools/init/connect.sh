@@ -17,7 +17,7 @@ stamps=/etc/iscsi/holdfast
 drop_ins=/etc/multipath/conf.d
 nl='
 '
-check='' wait=30 status=0 changed='' unreachable=''
+check='' wait=30 status=0 changed='' unreachable='' boot_paths=''
 
 fail() { printf 'Failed: %s\n' "$*" >&2; status=1; }
 die() { fail "$@"; exit 1; }
@@ -63,13 +63,14 @@ choose_settings() {
 	login_timeout='' noop_out_interval='' noop_out_timeout='' time2wait=''
 	fast_io_fail_tmo=5 no_path_retry=60
 	if [ "$deployment" = two-servers ]; then
-		login_timeout=2 noop_out_interval=1 noop_out_timeout=2 time2wait=0
+		login_timeout=2 noop_out_interval=1 noop_out_timeout=2 time2wait=1
 		no_path_retry=queue
 	elif [ "$multipath" = yes ]; then
 		login_timeout=5 noop_out_interval=2 noop_out_timeout=3
 	fi
 	# The administrator, or the script of another installation, may depend on it.
-	if grep -Eqs '^\s*no_path_retry\s+"?queue' /etc/multipath.conf "$drop_ins"/*.conf; then
+	if grep -Eqs '^\s*(no_path_retry\s+"?queue|features\s.*queue_if_no_path)' \
+		/etc/multipath.conf "$drop_ins"/*.conf; then
 		no_path_retry=queue
 	fi
 	# shellcheck source=/dev/null
@@ -104,6 +105,43 @@ check_stamp() {
 		die "a newer script has run ($stamps/$target/$portal): use 'holdfast host script'"
 }
 
+# ---- what the boot depends on
+
+find_system_disks() {
+	system_disks=$nl$(for directory in / /usr /boot; do
+		lsblk -nsro KNAME "$(findmnt -nvo SOURCE -T $directory)" 2>/dev/null || :
+	done)$nl
+}
+
+# has_system_disk SESSIONS: whether one of them has a disk of the target with the operating system.
+# Sets block to its directory in sysfs.
+has_system_disk() {
+	for session in $1; do
+		get "$session/targetname"
+		[ "$value" = "$target" ] || continue
+		for block in "$session"/device/target*/*:*/block/*; do
+			case $system_disks in *"$nl${block##*/}$nl"*) return 0 ;; esac
+		done
+	done
+	return 1
+}
+
+# Once multipathd claims a disk, nothing can be mounted from a single path of it.
+check_boot() {
+	if has_system_disk '/sys/class/iscsi_session/session*'; then
+		no_path_retry=queue
+		[ "$multipath" != yes ] || grep -qs ^mpath- "$block"/holders/*/dm/uuid ||
+			die "this host boots from $target without multipath: add multipath to its" \
+				"initramfs first, or use a script for one network"
+	fi
+	[ "$multipath" = yes ] || return 0
+	for file in /etc/fstab /etc/crypttab; do
+		! grep -sv '^\s*#' $file | grep -qF -- "-iscsi-$target-lun-" ||
+			die "$file has a by-path name of $target, which fails with multipath" \
+				"(expected UUID= or /dev/disk/by-id/wwn-*)"
+	done
+}
+
 # ---- open-iscsi
 
 node() { iscsiadm -m node -T "$target" -p "$portal" "$@"; }
@@ -120,14 +158,30 @@ differences() {
 	done
 }
 
+update_record() {
+	differences "$@"
+	[ -z "$keys" ] || change "set$keys for $target at $portal" node -o update "$@"
+}
+
 store_record() {
 	get "$stamps/$target/$portal"
 	[ -n "$check" ] || [ "$value" = "$created" ] ||
 		write_file "$stamps/$target/$portal" "$created"
+	find_sessions
 	if ! record=$(node --show 2>/dev/null); then
 		change "add $target at $portal" node -o new
 		[ -z "$check" ] || return 0
+		# A shutdown ends each session that has a record, unless that says onboot.
+		! has_system_disk "$sessions" || node -o update -n node.startup -v onboot
 		record=$(node --show)
+	fi
+	# A path for booting keeps its startup mode and its timeouts.
+	if [ "${record#*.startup = onboot}" != "$record" ] || has_system_disk "$sessions"; then
+		boot_paths="$boot_paths $target,$portal "
+		update_record "$@"
+		[ -z "$keys" ] ||
+			echo "Note: give the new secret for $target to the initramfs or firmware."
+		return
 	fi
 	set -- "$@" -n node.startup -v automatic -n node.leading_login -v No \
 		-n node.session.reopen_max -v 0
@@ -145,8 +199,7 @@ store_record() {
 	[ -z "$noop_out_timeout" ] ||
 		set -- "$@" -n 'node.conn[0].timeo.noop_out_timeout' -v "$noop_out_timeout"
 	[ -z "$time2wait" ] || set -- "$@" -n node.session.iscsi.DefaultTime2Wait -v "$time2wait"
-	differences "$@"
-	[ -z "$keys" ] || change "set$keys for $target at $portal" node -o update "$@"
+	update_record "$@"
 }
 
 # open-iscsi reconnects a session for ever, but gives up a first login.
@@ -182,6 +235,21 @@ WantedBy=multi-user.target'
 	enable_unit holdfast-login
 }
 
+# The unit also fails if a portal of other storage is down.
+try_start() {
+	timeout "$wait" systemctl start "$1" ||
+		echo "Note: until $1.service has started, a shutdown does not log out." >&2
+}
+
+# The unit logs out when it stops, but a boot without node records has skipped it.
+start_logout_service() {
+	for unit in open-iscsi iscsi; do
+		systemctl is-enabled --quiet $unit 2>/dev/null || continue
+		systemctl is-active --quiet $unit || change "start $unit" try_start $unit
+		return
+	done
+}
+
 # Sets sessions to the path's directories in sysfs. There is one for each iface.
 find_sessions() {
 	sessions=''
@@ -209,10 +277,12 @@ log_in() {
 	esac
 }
 
-# Finds new LUNs, and returns only when the scan of a new session is complete. The plugin for
-# Proxmox scans the LUNs of its target itself.
+# The plugin for Proxmox scans and claims the LUNs of its target itself.
+is_scanned_manually() { node 2>/dev/null | grep -qx 'node.session.scan = manual'; }
+
+# Finds new LUNs, and returns only when the scan of a new session is complete.
 scan() {
-	case $(node) in *'node.session.scan = manual'*) return ;; esac
+	! is_scanned_manually || return 0
 	find_sessions
 	for session in $sessions; do
 		get "$session/state"
@@ -257,6 +327,35 @@ $(print_policy)
 }"
 }
 
+# RHEL's multipathd needs the file, and with an empty one it could claim the host's other disks.
+start_multipathd() {
+	[ -e /etc/multipath.conf ] || systemctl is-active --quiet multipathd ||
+		change 'write /etc/multipath.conf' write_file /etc/multipath.conf \
+			"defaults {$nl	find_multipaths strict$nl}"
+	start_unit multipathd
+}
+
+# Claims each new disk of the target before multipath's own rules (56 or later) test it, so that LVM
+# never starts on a single path. Given a device, unlike a WWID, multipath obeys all blacklists.
+install_claim_rule() {
+	file=/etc/udev/rules.d/56-holdfast-$target.rules
+	[ "$file" != "$last_rule" ] || return 0
+	last_rule=$file
+	if [ "$multipath" = yes ] && ! is_scanned_manually; then
+		set -- 'ACTION=="add", KERNEL=="sd*", ENV{DEVTYPE}=="disk"'
+		install_file "$file" "$1, DEVPATH==\"*/session*\", IMPORT{builtin}=\"path_id\"
+$1, ENV{ID_PATH}==\"*-iscsi-$target-lun-*\", PROGRAM=\"/sbin/multipath -a \$devnode\""
+	elif [ -e "$file" ]; then
+		change "remove $file" rm "$file"
+	fi
+}
+
+install_claim_rules() {
+	changed='' last_rule=''
+	each_path install_claim_rule
+	[ -z "$changed" ] || udevadm control --reload || fail "udev does not answer"
+}
+
 reconfigure() {
 	[ -z "$changed" ] || multipathd reconfigure >/dev/null || die "multipathd does not answer"
 	changed=''
@@ -267,6 +366,38 @@ reconfigure() {
 # A problem that may pass while the kernel, udev and multipathd set a disk up.
 pending() { problems="$problems${nl}Failed: $target at $portal: $*" waiting=yes; }
 broken() { problems="$problems${nl}Failed: $target at $portal: $*"; }
+
+# Reloads the active volumes, for which LVM now prefers the map. `multipathd reset multipath` is no
+# alternative: it takes the device 8:160 for 8:16, and writes past the end of its copy of the table.
+# The caller checks the result.
+refresh_group() { vgchange --refresh "$1" </dev/null || :; }
+
+# A volume or process that had $disk open before the map existed stays on that one path.
+examine_users() {
+	for holder in "$device/block/$disk"/holders/*; do
+		get "$holder/dm/name"
+		name=$value
+		get "$holder/dm/uuid"
+		case $value in
+		'' | mpath-*) continue ;;
+		LVM-*)
+			group=$(dmsetup splitname --noheadings -o vg_name "$name")
+			case $refreshed in *" $group/$disk "*) ;; *)
+				refreshed="$refreshed $group/$disk "
+				change "move the volume group $group to $map" refresh_group "$group" ;;
+			esac ;;
+		esac
+		[ ! -e "$holder" ] || broken "$name uses only the path $disk: reactivate it on $map"
+	done
+	for writer in $writers; do
+		[ "${writer#*=}" = "/dev/$disk" ] || continue
+		process=${writer%/fd=*}
+		get "$process/comm"
+		[ "${value:-multipathd}" = multipathd ] ||
+			pending "$value (process ${process##*/}) uses only the path $disk:" \
+				"restart it with /dev/mapper/$map"
+	done
+}
 
 # Configures and verifies the multipath map of $disk.
 examine_map() {
@@ -294,7 +425,7 @@ examine_map() {
 	esac
 	case $map:$state in
 	:*) pending "$disk is in no multipath map: if it is in use, restart this host" ;;
-	*':active ready' | *':active ghost') ;;
+	*':active ready' | *':active ghost') examine_users ;;
 	*) pending "$disk of $map is $state" ;;
 	esac
 }
@@ -330,12 +461,14 @@ examine_path() {
 }
 
 examine_paths() {
-	configured='' seconds=0
+	configured='' refreshed='' seconds=0
 	while :; do
 		problems='' waiting='' changed='' paths=''
 		# A query would start multipathd through its socket.
 		if systemctl is-active --quiet multipathd; then
 			paths=$nl$(multipathd show paths raw format '%d|%w|%m|%t %T') || paths=''
+			writers=$(find /proc/[0-9]*/fd -lname '/dev/sd*' -perm -u+w -printf '%h=%l\n' \
+				2>/dev/null) || :
 		fi
 		each_path examine_path
 		if [ -n "$changed" ]; then
@@ -351,6 +484,7 @@ examine_paths() {
 }
 
 note_old_timeouts() {
+	case $boot_paths in *" $target,$portal "*) return 0 ;; esac
 	find_sessions
 	for session in $sessions; do
 		get "/sys/class/iscsi_connection/connection${session##*session}:0/ping_tmo"
@@ -372,13 +506,16 @@ done
 choose_settings
 check_host
 each_path check_stamp
+find_system_disks
+each_path check_boot
 if [ "$multipath" = yes ]; then
-	start_unit multipathd
+	start_multipathd
 	changed=''
 	install_drop_in
 	reconfigure
 fi
 each_path store_record
+install_claim_rules
 install_login_service
 if [ -z "$check" ]; then
 	each_path log_in
@@ -389,6 +526,8 @@ each_path note_old_timeouts
 if [ -n "$unreachable" ]; then
 	systemctl restart --no-block holdfast-login
 	echo "holdfast-login.service keeps trying:$unreachable"
+else
+	start_logout_service
 fi
 [ $status != 0 ] || echo 'This host is connected on all paths.'
 exit $status

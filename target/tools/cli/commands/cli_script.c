@@ -13,6 +13,9 @@
 #include "target/tools/init/connect.h"
 #include "target/tools/txn/ops.h"
 
+#define ANY_IPV4 "0.0.0.0:"
+#define ANY_IPV6 "[::]:"
+
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
 
 /* Returns ADDRESS:PORT... as a new string. port: from its colon on. */
@@ -32,58 +35,121 @@ static bool is_address(const char *text)
 	return is;
 }
 
-static bool take_key(const struct txn_key *k, enum init_platform *platform, const char **address,
+/* Appends the items of a list with commas. Returns false if one is invalid or repeated. */
+static bool parse_addresses(const char *list, json_t *addresses)
+{
+	do {
+		const size_t len = strcspn(list, ",");
+		json_t *address = json_stringn(list, len), *other;
+		bool valid = address && is_address(json_string_value(address));
+		size_t i;
+
+		json_array_foreach(addresses, i, other)
+			valid = valid && !json_equal(address, other);
+		json_array_append_new(addresses, address);
+		if (!valid)
+			return false;
+		list += len;
+	} while (*list++);
+	return true;
+}
+
+static bool take_key(const struct txn_key *k, enum init_platform *platform, json_t *addresses,
 		     const char **network, struct txn_error *e)
 {
 	struct init_plan plan = { .platform = INIT_NO_PLATFORM };
 
 	if (!strcmp(k->name, "platform") && !*platform && init_platform(&plan, k->value, e))
 		*platform = plan.platform;
-	else if (!strcmp(k->name, "address") && !*address && is_address(k->value))
-		*address = k->value;
+	else if (!strcmp(k->name, "address") && !json_array_size(addresses) &&
+		 parse_addresses(k->value, addresses))
+		return true;
 	else if (!strcmp(k->name, "network") && !*network)
 		*network = k->value;
 	else
 		txn_fail_field(
 			e, TXN_BAD_ARGUMENT, k->name,
 			"unexpected argument '%.100s=%.100s' (expected platform=kvm|hyper-v, "
-			"address=ADDRESS and network=NETWORK, each at most once)",
+			"address=ADDRESS,... and network=NETWORK, each at most once)",
 			k->name, k->value);
 	return !e->kind;
 }
 
-/* A portal that listens on all addresses does not say which one the host can reach. */
-static bool replace_wildcards(const json_t *logins, const char *address, struct txn_error *e)
+static bool has_prefix(const json_t *text, const char *prefix)
 {
-	json_t *login, *portal;
+	return !strncmp(json_string_value(text) ?: "", prefix, strlen(prefix));
+}
+
+static bool has_portal(const json_t *portals, const char *prefix)
+{
+	json_t *portal;
+	size_t i;
+
+	json_array_foreach(portals, i, portal)
+		if (has_prefix(portal, prefix))
+			return true;
+	return false;
+}
+
+/* Returns a new list. If both families have a wildcard, each gets only its own addresses. */
+static json_t *expand_wildcards(const json_t *portals, const json_t *addresses)
+{
+	const bool both = has_portal(portals, ANY_IPV4) && has_portal(portals, ANY_IPV6);
+	json_t *expanded = json_array(), *portal, *address;
 	size_t i, k;
+
+	json_array_foreach(portals, i, portal) {
+		const char *port = strrchr(json_string_value(portal) ?: "", ':');
+		const bool ipv6 = has_prefix(portal, ANY_IPV6);
+
+		if (!ipv6 && !has_prefix(portal, ANY_IPV4)) {
+			json_array_append(expanded, portal);
+			continue;
+		}
+		json_array_foreach(addresses, k, address) {
+			const char *text = json_string_value(address);
+
+			if (!both || ipv6 == (strchr(text, ':') != NULL))
+				json_array_append_new(expanded, with_port(text, port));
+		}
+	}
+	return expanded;
+}
+
+/* A portal that listens on all addresses does not say which ones the host can reach. */
+static bool replace_wildcards(const json_t *logins, const json_t *addresses, struct txn_error *e)
+{
+	bool one_path = false;
+	json_t *login;
+	size_t i;
 
 	json_array_foreach(json_object_get(logins, "logins"), i, login) {
 		json_t *portals = json_object_get(login, "portals");
 
-		json_array_foreach(portals, k, portal) {
-			const char *text = json_string_value(portal) ?: "";
-
-			if (strncmp(text, "0.0.0.0:", 8) != 0 && strncmp(text, "[::]:", 5) != 0)
-				continue;
-			if (!address)
-				return txn_fail_field(
-					e, TXN_BAD_ARGUMENT, "address",
-					"a portal listens on all addresses (expected "
-					"address=ADDRESS, at which the host reaches this server)");
-			json_array_set_new(portals, k, with_port(address, strrchr(text, ':')));
-		}
+		if (!has_portal(portals, ANY_IPV4) && !has_portal(portals, ANY_IPV6))
+			continue;
+		if (!json_array_size(addresses))
+			return txn_fail_field(e, TXN_BAD_ARGUMENT, "address",
+					      "a portal listens on all addresses (expected "
+					      "address=ADDRESS,... with each address at which the "
+					      "host reaches this server)");
+		portals = expand_wildcards(portals, addresses);
+		one_path |= json_array_size(portals) == 1;
+		json_object_set_new(login, "portals", portals);
 	}
+	if (one_path)
+		cli_notice("with one address, the script sets up one path and no multipath; if the "
+			   "host has more, list them all: address=ADDRESS,ADDRESS");
 	return true;
 }
 
 /* Returns whether it has printed the script. Otherwise *e is set, or a message was printed. */
-static bool print_script(const struct cli_args *a, enum init_platform platform, const char *address,
-			 const char *network, struct txn_error *e)
+static bool print_script(const struct cli_args *a, enum init_platform platform,
+			 const json_t *addresses, const char *network, struct txn_error *e)
 {
 	json_t *rq = json_pack("{s:s, s:o}", "cmd", "host logins", "host", json_text(a->v[0]));
 	json_t *answer = cli_ask(a->socket, rq), *logins = answer ? cli_result(answer) : NULL;
-	json_t *script = logins && replace_wildcards(logins, address, e) &&
+	json_t *script = logins && replace_wildcards(logins, addresses, e) &&
 					 (!network || init_limit_logins(logins, network, e))
 				 ? init_script(logins, platform, e)
 				 : NULL;
@@ -104,15 +170,17 @@ int cli_host_script(const struct cli_args *a)
 	enum init_platform platform = INIT_NO_PLATFORM;
 	struct txn_key keys[CLI_ARGS_MAX];
 	struct txn_error e = { TXN_OK };
-	const char *address = NULL, *network = NULL;
+	json_t *addresses = json_array();
+	const char *network = NULL;
 	int status = cli_parse_keys(a, 1, keys);
 
 	for (int i = 0; !status && i < a->n - 1; i++)
-		status = take_key(&keys[i], &platform, &address, &network, &e) ? 0 : EXIT_USAGE;
-	if (!status && !print_script(a, platform, address, network, &e))
+		status = take_key(&keys[i], &platform, addresses, &network, &e) ? 0 : EXIT_USAGE;
+	if (!status && !print_script(a, platform, addresses, network, &e))
 		status = e.kind == TXN_BAD_ARGUMENT ? EXIT_USAGE : EXIT_REFUSED;
 	cli_error_keep(&e);
 	cli_print_error(&e);
 	txn_error_free(&e);
+	json_decref(addresses);
 	return status;
 }
