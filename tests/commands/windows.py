@@ -17,6 +17,7 @@ from service import SECOND_PORT, guide, start_sshd
 TOP = pathlib.Path.cwd()
 HV1 = "iqn.1991-05.com.microsoft:hv1.example.com"
 RESTART = 3010
+OTHER_LOGIN = "@{ Target = 'iqn.2026-11.org.example:other'; Type = 'MUTUALCHAP'; Source = '0.0.0.0'; Address = '127.0.9.1'; Port = 3260 }"
 PATHS = sorted((target, f"127.0.{net}.21") for target in (DATA, QUORUM) for net in (1, 2))
 
 
@@ -222,6 +223,9 @@ class OnePath(HyperV):
                       "$windows.Sessions += @{ Id = 'other'; Target = 'iqn.2026-11.org.example:other'; Type = 'MUTUALCHAP' }")
         self.host.connect(1)
         self.assertEqual(self.host.value("$windows.MutualSecret"), "of-other-storage")
+        self.host.run(f"$windows.Sessions = @(); $windows.Stored += {OTHER_LOGIN}")
+        self.host.connect(1)
+        self.assertEqual(self.host.value("$windows.MutualSecret"), "of-other-storage")
 
 
 class TwoServers(HyperV):
@@ -261,6 +265,20 @@ class Gateways(ClusterTest):
         host.set_up(2)
         self.assertEqual([len(sessions(gateway)) for gateway in self.gateways], [1, 1])
         self.assertEqual(host.initiator_timeouts()["LinkDownTime"], 5)
+
+    def test_other_storage_and_the_boot_disk_keep_their_settings(self):
+        self.owner.text("host", "set", "a", f"initiators={HV1}")
+        host = Windows(self, self.owner)
+        host.fetch("a")
+        host.run('Install-WindowsFeature Multipath-IO -Restart; $windows.Registry["$driverKey\\Parameters"].MaxRequestHoldTime = 600')
+        for other in f"$windows.Stored += {OTHER_LOGIN}", "$windows.Stored = @(); @(Get-Disk)[0].BusType = 'iSCSI'":
+            host.run(other)
+            self.assertIn("LinkDownTime stays", host.connect(RESTART).output)
+            self.assertEqual(host.initiator_timeouts()["LinkDownTime"], 15)
+            self.assertEqual(host.value("$windows.Policy, $windows.Mpio.PDORemovePeriod"), ["None", 600])
+        host.run("@(Get-Disk)[0].BusType = 'Fibre Channel'")
+        host.connect(RESTART)
+        self.assertEqual((host.value("$windows.Policy"), host.initiator_timeouts()["LinkDownTime"]), ("None", 5))
 
 
 class Guides(HyperV):

@@ -8,7 +8,8 @@ function Update-HostStorageCache {
 	foreach ($lun in $luns | Where-Object { $_.target -in @('') + @($windows.Sessions | ForEach-Object { $_.Target }) }) {
 		if (-not $windows.Disks[$lun.serial]) {
 			$windows.Disks[$lun.serial] = [pscustomobject]@{ Number = $windows.Disks.Count; SerialNumber = if ($lun.target) { $lun.serial } else { $null }
-				Size = 0; IsOffline = $true; IsReadOnly = $true; PartitionStyle = 'RAW'; Partitions = @(); Role = '' }
+				Size = 0; IsOffline = $true; IsReadOnly = $true; PartitionStyle = 'RAW'; Partitions = @(); Role = ''
+				BusType = if ($lun.target) { 'iSCSI' } else { 'SATA' }; IsBoot = -not $lun.target; IsSystem = -not $lun.target }
 		}
 		$windows.Disks[$lun.serial].Size = $lun.size
 	}

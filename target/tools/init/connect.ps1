@@ -23,6 +23,7 @@ $ErrorActionPreference = 'Stop'
 $stateKey = 'HKLM:\SOFTWARE\Holdfast'
 # A failover between two servers includes fencing.
 $outageSeconds = if ($settings.deployment -eq 'two-servers') { 120 } else { 60 }
+$removeSeconds = $outageSeconds
 $failed = $false
 # ISCSI_AUTH_TYPES, and the initiator port of a login without a source address.
 $authNumbers = @{ NONE = 0; ONEWAYCHAP = 1; MUTUALCHAP = 2 }
@@ -81,6 +82,27 @@ function Initialize-Service {
 	}
 }
 
+# The authentication types, as numbers, of the sessions and stored logins to other storage.
+function Get-OtherLogin {
+	$own = $settings.logins | ForEach-Object { $_.targets }
+	Get-IscsiSession | Where-Object { $_.TargetNodeAddress -notin $own } | ForEach-Object { [int]$authNumbers["$($_.AuthenticationType)"] }
+	Get-CimInstance -Namespace root\wmi -ClassName MSiSCSIInitiator_PersistentLoginClass |
+		Where-Object { $_.TargetName -notin $own } | ForEach-Object { [int]$_.LoginOptions.AuthType }
+}
+
+# Whether other storage or the boot depends on the initiator's settings, which apply to all its disks.
+function Test-InitiatorShared {
+	@(Get-OtherLogin).Count -or (Get-Disk | Where-Object { $_.BusType -eq 'iSCSI' -and ($_.IsBoot -or $_.IsSystem) })
+}
+
+function Get-InitiatorKey {
+	$adapters = 'HKLM:\SYSTEM\CurrentControlSet\Control\Class\{4D36E97B-E325-11CE-BFC1-08002BE10318}'
+	$drivers = @(Get-ItemProperty -Path "$adapters\*" -ErrorAction SilentlyContinue |
+		Where-Object { $_.DriverDesc -eq 'Microsoft iSCSI Initiator' -or $_.MatchingDeviceId -eq 'root\iscsiprt' })
+	if (-not $drivers) { throw "The iSCSI initiator has no key under $adapters." }
+	$drivers | ForEach-Object { "$adapters\$($_.PSChildName)\Parameters" }
+}
+
 function Install-Mpio {
 	if ((Get-WindowsFeature -Name Multipath-IO).InstallState -notin 'Installed', 'InstallPending') {
 		Invoke-Change 'install MPIO' {
@@ -89,9 +111,15 @@ function Install-Mpio {
 	}
 	if ((Get-WindowsFeature -Name Multipath-IO).InstallState -ne 'Installed') { Exit-Script -Restart }
 	if (-not (Get-MSDSMAutomaticClaimSettings).iSCSI) {
+		# For the disks that MPIO claims, PDORemovePeriod takes the place of MaxRequestHoldTime.
+		foreach ($key in Get-InitiatorKey) {
+			$script:removeSeconds = [Math]::Max([long]$removeSeconds, [long](Get-RegistryValue $key MaxRequestHoldTime))
+		}
 		Invoke-Change 'let MPIO claim iSCSI disks' { Enable-MSDSMAutomaticClaim -BusType iSCSI -Confirm:$false } -Restart ClaimChanged
 	}
-	if ("$(Get-MSDSMGlobalDefaultLoadBalancePolicy)".Trim() -eq 'None') {
+	# The policy applies to the MPIO disks of all buses.
+	if ("$(Get-MSDSMGlobalDefaultLoadBalancePolicy)".Trim() -eq 'None' -and -not (Test-InitiatorShared) -and
+		-not (Get-Disk | Where-Object { $_.BusType -in 'Fibre Channel', 'SAS' })) {
 		Invoke-Change 'use Round Robin' { Set-MSDSMGlobalDefaultLoadBalancePolicy -Policy RR }
 	}
 }
@@ -103,7 +131,7 @@ function Set-MpioTimeout {
 	Get-MPIOSetting | Out-String -Stream | ForEach-Object { if ($_ -match '(\w+)\s*:\s*(\w+)') { $now[$Matches[1]] = $Matches[2] } }
 	$new = @{}
 	if ($now.PathVerificationState -ne 'Enabled') { $new.NewPathVerificationState = 'Enabled' }
-	if ([int]$now.PDORemovePeriod -lt $outageSeconds) { $new.NewPDORemovePeriod = $outageSeconds }
+	if ([long]$now.PDORemovePeriod -lt $removeSeconds) { $new.NewPDORemovePeriod = $removeSeconds }
 	if ($now.UseCustomPathRecoveryTime -ne 'Enabled') { $new.CustomPathRecovery = 'Enabled' }
 	if ([int]$now.CustomPathRecoveryTime -gt 30) { $new.NewPathRecoveryInterval = 30 }
 	if ($new.Count) {
@@ -120,16 +148,13 @@ function Set-MpioTimeout {
 }
 
 function Set-InitiatorTimeout([string]$Name, [int]$Default, [int]$Minimum = 0, [int]$Maximum = [int]::MaxValue) {
-	$adapters = 'HKLM:\SYSTEM\CurrentControlSet\Control\Class\{4D36E97B-E325-11CE-BFC1-08002BE10318}'
-	$drivers = @(Get-ItemProperty -Path "$adapters\*" -ErrorAction SilentlyContinue |
-		Where-Object { $_.DriverDesc -eq 'Microsoft iSCSI Initiator' -or $_.MatchingDeviceId -eq 'root\iscsiprt' })
-	if (-not $drivers) { throw "The iSCSI initiator has no key under $adapters." }
-	foreach ($driver in $drivers) {
-		$key = "$adapters\$($driver.PSChildName)\Parameters"
+	foreach ($key in Get-InitiatorKey) {
 		$now = Get-RegistryValue $key $Name
 		if ($null -eq $now) { $now = $Default }
 		$new = [Math]::Min([Math]::Max([long]$now, [long]$Minimum), [long]$Maximum)
-		if ($new -ne $now) {
+		if ($new -lt $now -and (Test-InitiatorShared)) {
+			Write-Output "Note: $Name stays at $now s instead of $new s, because other storage or the boot disk depends on it."
+		} elseif ($new -ne $now) {
 			Invoke-Change "set $Name to $new s" { Set-ItemProperty -Path $key -Name $Name -Value ([int]$new) } -Restart TimeoutsChanged
 		}
 	}
@@ -145,9 +170,7 @@ function Get-AuthenticationType($Auth) {
 
 # Windows has one mutual secret for all targets, so that of other storage must stay.
 function Set-MutualSecret($Auth) {
-	$own = $settings.logins | ForEach-Object { $_.targets }
-	$others = Get-IscsiSession | Where-Object { $_.AuthenticationType -eq 'MUTUALCHAP' -and $_.TargetNodeAddress -notin $own }
-	if ($Auth.mutual_user -and -not $others) { Set-IscsiChapSecret -ChapSecret $Auth.mutual_secret }
+	if ($Auth.mutual_user -and $authNumbers.MUTUALCHAP -notin @(Get-OtherLogin)) { Set-IscsiChapSecret -ChapSecret $Auth.mutual_secret }
 }
 
 # Windows connects only to targets that it has discovered.
