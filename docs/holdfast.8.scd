@@ -274,10 +274,10 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	Shows a host, and each LUN that it sees: under which number, and through which entry of the
 	target's *hosts*. _HOST_ can also be a group, or the name of a host's initiator.
 
-*host script* _HOST_ [*platform=kvm*|*hyper-v*] [*address=*_ADDRESS_] [*network=*_NETWORK_]
+*host script* _HOST_ [*platform=kvm*|*hyper-v*] [*address=*_ADDRESS_,...] [*network=*_NETWORK_]
 	Prints a shell or PowerShell script, with secrets, that logs a host or IQN in to its targets on
 	all portals, now and at every boot. It can be repeated, but not after a newer one. The IQN
-	selects the default platform. _ADDRESS_ is for portals that listen on all addresses. _NETWORK_
+	selects the default platform. A wildcard portal needs an _ADDRESS_ for each path. _NETWORK_
 	leaves out the portals of other networks, for a host with one card.
 
 	_docs/multipath.md_ and _docs/hyper-v.md_ describe the scripts. The shell script takes

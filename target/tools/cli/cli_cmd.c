@@ -320,7 +320,7 @@ const struct cli_cmd cli_cmds[] = {
 	{ "host script", "HOST [KEY=VALUE...]",
 	  .own_keys = OPTS({ "platform", .arg = "kvm|hyper-v", .help = "what the host runs" },
 			   { "address", .arg = "ADDRESS",
-			     .help = "of this server, if a portal listens on all addresses" },
+			     .help = "for a wildcard portal: one for each path, with commas" },
 			   { "network", .arg = "NETWORK", .help = "use only the portals in it" }),
 	  .change = cli_host_script, .help = "print the script that logs a host in",
 	  .example = "host script hv1 >connect-hv1.ps1" },
