@@ -136,7 +136,7 @@ check_boot() {
 	fi
 	[ "$multipath" = yes ] || return 0
 	for file in /etc/fstab /etc/crypttab; do
-		! grep -sv '^\s*#' $file | grep -qF -- "-iscsi-$target-lun-" ||
+		! grep -sv '^\s*#' "$file" | grep -qF -- "-iscsi-$target-lun-" ||
 			die "$file has a by-path name of $target, which fails with multipath" \
 				"(expected UUID= or /dev/disk/by-id/wwn-*)"
 	done
