@@ -317,9 +317,6 @@ class LinuxScript(CommandTest):
             self.assertEqual(("multipath=yes" in two.out, two.err), (True, ""))
         for bad in "192.0.2.1,", ",", "192.0.2.1,192.0.2.1":
             self.refused(2, "bad_argument", "host", "script", "a", f"address={bad}")
-        self.text("portal", "add", "second", f"listen=0.0.0.0:{ISCSI_PORT}", "group=2")
-        self.assertIn(f"portal in '[2001:db8::1]:{ISCSI_PORT},1' '192.0.2.1:{ISCSI_PORT},2';",
-                      self.text("host", "script", "a", "address=192.0.2.1,2001:db8::1"))
 
     def test_secrets_that_open_iscsi_would_trim(self):
         for secret in " space-before", "a-space-after ":

@@ -91,27 +91,22 @@ static bool has_portal(const json_t *portals, const char *prefix)
 	return false;
 }
 
-/* Returns a new list. If both families have a wildcard, each gets only its own addresses. */
+/* Returns a new list. */
 static json_t *expand_wildcards(const json_t *portals, const json_t *addresses)
 {
-	const bool both = has_portal(portals, ANY_IPV4) && has_portal(portals, ANY_IPV6);
 	json_t *expanded = json_array(), *portal, *address;
 	size_t i, k;
 
 	json_array_foreach(portals, i, portal) {
 		const char *port = strrchr(json_string_value(portal) ?: "", ':');
-		const bool ipv6 = has_prefix(portal, ANY_IPV6);
 
-		if (!ipv6 && !has_prefix(portal, ANY_IPV4)) {
+		if (!has_prefix(portal, ANY_IPV6) && !has_prefix(portal, ANY_IPV4)) {
 			json_array_append(expanded, portal);
 			continue;
 		}
-		json_array_foreach(addresses, k, address) {
-			const char *text = json_string_value(address);
-
-			if (!both || ipv6 == (strchr(text, ':') != NULL))
-				json_array_append_new(expanded, with_port(text, port));
-		}
+		json_array_foreach(addresses, k, address)
+			json_array_append_new(expanded,
+					      with_port(json_string_value(address), port));
 	}
 	return expanded;
 }
