@@ -105,8 +105,8 @@ const struct key keys[KEYS] = {
 		NUMBER("FirstBurstLength", "13.14", KEY_MIN, OPER | LO | BOTH | NODISC | KEY_LAST,
 		       LENGTH_MIN, LENGTH_MAX, 65536, first_burst, OFFER(first_burst)),
 	/*
-	 * With 0, open-iscsi can reconnect to the listener of a daemon that is still dying, and never
-	 * recovers from that reset (its issue 387). Pairs' hosts from 0.5.0 offer 0.
+	 * With 0, open-iscsi can reconnect to the listener of a daemon that is still dying, and
+	 * never recovers from that reset (its issue 387). Pairs' hosts from 0.5.0 offer 0.
 	 */
 	[KEY_DEFAULT_TIME2WAIT] = NUMBER("DefaultTime2Wait", "13.15", KEY_MAX, OPER | LO | BOTH,
 					 0, 3600, 2, time2wait, OURS(1)),
