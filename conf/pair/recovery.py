@@ -128,7 +128,8 @@ def use_this_copy(cluster: Cluster, plan: Plan) -> None:
                       "the monitor of this version there reports that within a minute)")
     if cluster.own_problems and not cluster.takeover.could_serve:
         raise Refused("this server could not start the service (see 'holdfast status --check')")
-    plan.confirm(f"hosts get the data, reservations and configuration of {HOSTNAME}, without what they wrote to {peer} while it ran alone")
+    plan.confirm(f"hosts get the data, reservations and configuration of {HOSTNAME}, without what they wrote to {peer} while it ran alone. "
+                 "A host that still has a LUN mounted, even without a connection, will corrupt it")
     operations.unpin(cluster, plan)
     if cluster.failures():
         plan.add_command("clear the failed operations", "crm_resource", "--cleanup", "--node", HOSTNAME)

@@ -62,6 +62,7 @@ PLANS = [
     (SPLIT | {"active": "b", "report": {"diverged": True}}, "repair --force", "refused", "this command there"),
     (SPLIT | {"active": "b"}, "repair", None, "^connect"), (SPLIT | {"active": None}, "repair", None, "^connect"),
     (SPLIT, "repair", "needs_force", "add --use-this-copy"), (SPLIT | IDLE, USE, "needs_force", "without what they wrote to a"),
+    (SPLIT | {"active": None}, USE, "needs_force", "still has a LUN mounted"),
     (SPLIT | IDLE, USE, None, "^forbid a [^;]*; wait for the service$"), (SPLIT | {"active": "b"}, USE, None, "^$"),
     (SPLIT | {"active": None, "drbd": "StandAlone Secondary/Unknown Outdated/DUnknown"}, USE, None, "^forbid .* stopped serving; declare"),
     (SPLIT | {"report": {"serving": True, "logged_in": True}}, f"{USE} --force", "refused", "logged in"),
