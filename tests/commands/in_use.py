@@ -85,6 +85,16 @@ class Active(Server):
         self.host.tell("login", self.luns()["disk"]["target"], A)
         self.check_refusal(lambda: self.host.ask(self.session + 1, DISK, READ_KEYS), "holders", RESTORE)
 
+    def test_a_defender_with_reserve6(self):
+        self.check_refusal(lambda: self.host.does("reserve6", self.session, DISK), "holders", ROLLBACK)
+
+    def test_a_lost_session_hides_no_defender(self):
+        self.hold()
+        defended = self.request(cmd="lun activity", lun="disk")["last_ms"]
+        self.host.tell("drop", self.session)
+        soon(lambda: not self.request(cmd="session list")["sessions"])
+        self.assertEqual(self.request(cmd="lun activity", lun="disk")["last_ms"], defended)
+
     def test_a_reader_does_not_count(self):
         during(lambda: (self.read(), self.host.ask(self.session, DISK, READ_KEYS)), self.text, *ROLLBACK)
 
@@ -146,6 +156,14 @@ class Quiet(Server):
             self.assertEqual(self.luns()["disk"]["state"], "ready")
         self.text("lun", "set", "--force", "disk", "readonly=on")
         self.refused(1, "refused", *ROLLBACK)
+
+    def test_a_clone_may_have_replaced_an_offline_lun(self):
+        self.text(*OFFLINE)
+        self.text("snapshot", "clone", "disk@one", "copy")
+        for command in ROLLBACK, RESTORE:
+            self.assertIn("'holdfast lun online --force'", self.holdfast(*command).err)
+            self.assertEqual(self.luns()["disk"]["state"], "offline")
+        self.text("lun", "online", "--force", "disk")
 
     def test_online_fails_while_the_file_is_locked(self):
         self.text(*OFFLINE)

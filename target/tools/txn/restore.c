@@ -463,8 +463,10 @@ static void advise_on_state(struct txn_error *e, const struct sequence *s)
 		return;
 	free(e->advice);
 	e->advice = NULL;
-	txn_advise(e, "the data is restored, but the LUN may still be offline: use 'holdfast lun "
-		      "online'");
+	txn_advise(e, "the data is restored, but the LUN %s",
+		   e->kind == TXN_NEEDS_FORCE
+			   ? "stays offline: if you accept this, use 'holdfast lun online --force'"
+			   : "may still be offline: use 'holdfast lun online'");
 }
 
 bool txn_restore(struct txn *t, const char *path, const struct txn_options *options,
