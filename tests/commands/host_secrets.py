@@ -196,6 +196,9 @@ class LinuxScript(CommandTest):
         script, before = self.two_portals(), self.files()
         self.assertIn("fstab has a by-path name", self.says(1, script))
         self.assertEqual(self.files(), before)
+        (self.etc / "fstab").rename(self.etc / "crypttab")
+        self.assertIn("crypttab has a by-path name", self.says(1, script))
+        (self.etc / "crypttab").unlink()
         (self.etc / "fstab").write_text("#" + line + line.replace(":kvm", ":other"))
         self.says(0, script)
 

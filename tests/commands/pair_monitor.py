@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """How the monitors of two servers probe the hosts, and agree on which is better connected; and which shells a move ends."""
 import importlib
+import json
 import os
 import pathlib
 import pty
@@ -146,6 +147,15 @@ class Monitor(CommandTest):
         monitor.time.monotonic.return_value = monitor.VALID_S + 1
         standby.probe()
         self.assertIn("its checks fail", standby.report.problems[0])
+
+    def test_one_session_counts_as_logged_in(self):
+        self.isolate()
+        for states, expected in ((), False), (("lost", "unused"), False), (("lost", "up"), True):
+            monitor.ask.return_value = json.dumps({"paths": [
+                {"initiator": state, "portal": "1", "address": "10.77.1.13", "since": "0", "state": state} for state in states]})
+            active = monitor.Monitor("holdfast", __file__)
+            active.learn_hosts(None)
+            self.assertIs(active.report.logged_in, expected)
 
     def test_a_monitor_that_cannot_start_leaves_a_file_that_expires(self):
         self.isolate()

@@ -86,6 +86,9 @@ ok "the doctor only reads" only_read
 doctor --force vms
 ok "--force does not override it" says 2 'the LUN is in use'
 ok "a is still registered" told "status 00" clear 0 0 0xa1
+ok "a registers as a running doctor would" told "status 00" register 0 0 0x4846440000010001
+doctor --only capacity vms
+ok "a key with a session stays" told "status 00" clear 0 0 0x4846440000010001
 for lba in 2047 32767; do
 	ok "a writes block $lba" told "status 00" fill 0 0 $lba 512 1
 	doctor --json -w vms
