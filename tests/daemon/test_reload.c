@@ -29,7 +29,7 @@ enum {
 	CHANGES = 3, /* of one reload, at most */
 	KEY = 0x1000,
 	TYPE_WERO = 5,
-	GROWN_KB = 24 << 10, /* in half of the reloads; the allocator alone varies by 10 MiB */
+	GROWN_KB = 8 << 10, /* in half of the reloads */
 };
 
 static uint64_t state;
@@ -726,6 +726,9 @@ static void test_random(void)
 	long early = 0;
 
 	state = 0x9e3779b97f4a7c15ull * (1 + (seed ? strtoul(seed, NULL, 0) : 0));
+	/* Otherwise the freed memory that glibc keeps depends on which threads have overlapped. */
+	setenv("MALLOC_ARENA_MAX", "1", 1);
+	setenv("MALLOC_MMAP_THRESHOLD_", "65536", 1);
 	disks_begin(&now);
 	setup_write(&now, "");
 	daemon_restart();
