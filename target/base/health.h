@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The list of problems, which follows from the other members of the daemon's status. The daemon
- * publishes it (control/problems.h), and all outputs show that list. Any thread.
+ * publishes it (health/problems.h), and all outputs show that list. Any thread.
  */
 #ifndef TARGET_BASE_HEALTH_H
 #define TARGET_BASE_HEALTH_H

@@ -7,7 +7,7 @@
 #include "target/control/control_route.h"
 #include "target/control/control_rq.h"
 #include "target/control/control_send.h"
-#include "target/control/notifier.h"
+#include "target/health/notifier.h"
 #include "target/control/query_times.h"
 #include "target/live/config_watch.h"
 #include "target/control/query_paths.h"

@@ -4,7 +4,7 @@
 
 #include "target/config/config_lookup.h"
 #include "target/control/control_rq.h"
-#include "target/control/problems.h"
+#include "target/health/problems.h"
 #include "target/log/log.h"
 
 /* The name of a host stands for its initiators. */

@@ -19,7 +19,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "target/control/problems.h"
+#include "target/health/problems.h"
 #include "target/log/log.h"
 #include "target/loop/inherit.h"
 #include "target/loop/reactor.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/control/alerts.h"
+#include "target/health/alerts.h"
 
 static struct alerts alerts;
 static struct alert_message last;

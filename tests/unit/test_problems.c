@@ -9,7 +9,7 @@
 #include "target/base/health.h"
 #include "target/base/job.h"
 #include "target/base/json.h"
-#include "target/control/problems.h"
+#include "target/health/problems.h"
 
 static char dir[64];
 static uint64_t now_s = 1000;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/control/notifier.h"
+#include "target/health/notifier.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -10,8 +10,8 @@
 
 #include "target/base/job.h"
 #include "target/base/json.h"
-#include "target/control/alerts.h"
-#include "target/control/notify_send.h"
+#include "target/health/alerts.h"
+#include "target/health/notify_send.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
 #include "target/manage/daemon_state.h"

@@ -4,8 +4,8 @@
  * `notifications` says. curl reads its options from standard input, so that no secret is in an
  * argument list, in the environment or in a file. Any thread that may block.
  */
-#ifndef TARGET_CONTROL_NOTIFY_SEND_H
-#define TARGET_CONTROL_NOTIFY_SEND_H
+#ifndef TARGET_HEALTH_NOTIFY_SEND_H
+#define TARGET_HEALTH_NOTIFY_SEND_H
 
 #include <stdatomic.h>
 #include <stdbool.h>

@@ -11,8 +11,8 @@
  *
  * Any thread but a reactor. Only problems_save() waits for a disk without a limit.
  */
-#ifndef TARGET_CONTROL_PROBLEMS_H
-#define TARGET_CONTROL_PROBLEMS_H
+#ifndef TARGET_HEALTH_PROBLEMS_H
+#define TARGET_HEALTH_PROBLEMS_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -3,7 +3,7 @@
  * Besides "level" and "text", a known problem has: "present", whether the last update had it;
  * "since", when that changed; "active"; "doublings" of ALERT_CLEAR_S; "acknowledged"; and "repair".
  */
-#include "target/control/alerts.h"
+#include "target/health/alerts.h"
 
 #include <stdio.h>
 

@@ -8,8 +8,8 @@
  * the problem returns within ALERT_FORGET_S. A message is due while the active problems differ from
  * the delivered ones. An acknowledged problem is never active.
  */
-#ifndef TARGET_CONTROL_ALERTS_H
-#define TARGET_CONTROL_ALERTS_H
+#ifndef TARGET_HEALTH_ALERTS_H
+#define TARGET_HEALTH_ALERTS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/control/notify_send.h"
+#include "target/health/notify_send.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -9,8 +9,8 @@
  * "text": TEXT}, ...}}. An unreadable file counts as empty. That file is the command's;
  * notified-mail.json and notified-webhook.json have the same format.
  */
-#ifndef TARGET_CONTROL_NOTIFIER_H
-#define TARGET_CONTROL_NOTIFIER_H
+#ifndef TARGET_HEALTH_NOTIFIER_H
+#define TARGET_HEALTH_NOTIFIER_H
 
 #include <jansson.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/control/problems.h"
+#include "target/health/problems.h"
 
 #include <errno.h>
 #include <limits.h>
