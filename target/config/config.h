@@ -163,7 +163,7 @@ struct config_notifications {
 	char *mail_from, *smtp, *user, *ca_file;
 	bool starttls;
 	char password[256];
-	char webhook[2048];
+	char webhook[2048], heartbeat[2048];
 };
 
 /* The contents of a configuration file. */
