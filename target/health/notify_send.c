@@ -10,12 +10,28 @@
 #include "target/base/random.h"
 #include "target/config/config.h"
 #include "target/config/config_notify.h"
+#include "target/health/notify_reason.h"
+#include "target/loop/reactor.h"
 #include "target/snapshot/command.h"
 
 enum {
 	COMMAND_MS = 30000,
 	CURL_S = 25,	  /* so that curl can say what it was waiting for */
 	BODY_MAX = 12000, /* bytes; curl limits the length of an option, with its escapes */
+	CARD_MAX = 4000,  /* bytes of text in a card; Teams takes messages of 28 KB */
+	REPLIES_MAX = 16384,
+};
+
+/* One run of curl. */
+struct curl_run {
+	const struct config_notifications *settings;
+	const char *what; /* for the error's text */
+	const char *url;  /* NULL: mail */
+	const struct notification *message;
+	const atomic_bool *cancel;
+	unsigned used_s; /* of CURL_S, by an earlier run */
+	bool plain_login;
+	bool mechanism_failed; /* result: curl cannot use the SASL mechanism that it chose */
 };
 
 const char *const notify_channel_names[] = { "command", "mail", "webhook" };
@@ -83,7 +99,6 @@ static void put_headers(FILE *out, const struct config_notifications *c, const c
 static void put_mail(FILE *out, const struct config_notifications *c, const struct notification *n,
 		     const char *body)
 {
-	OPTION(out, "url", c->smtp);
 	OPTION(out, "mail-from", sender(c));
 	for (unsigned i = 0; i < c->nmail_to; i++)
 		OPTION(out, "mail-rcpt", c->mail_to[i]);
@@ -101,58 +116,104 @@ static void put_mail(FILE *out, const struct config_notifications *c, const stru
 	(void)fputs("\\\";type=text/plain;charset=utf-8;encoder=quoted-printable\"\n", out);
 }
 
+/* A new string, or NULL. */
+static json_t *shortened(const char *body, size_t max)
+{
+	const char *end;
+
+	if (strlen(body) <= max)
+		return json_text(body);
+	end = memrchr(body, '\n', max);
+	return json_sprintf("%.*s\n... see 'holdfast status'\n", end ? (int)(end - body) : 0, body);
+}
+
+/* Unlike a TextBlock, a TextRun is not read as Markdown, so a name cannot become a link. */
+static json_t *card_line(const char *text, size_t len, const char *weight)
+{
+	return json_pack("{s:s, s:[{s:s, s:s%, s:s*}]}", "type", "RichTextBlock", "inlines", "type",
+			 "TextRun", "text", text, len, "weight", weight);
+}
+
+/* The members that Teams Workflows reads, as a new object; or NULL. */
+static json_t *adaptive_card(const char *summary, const char *body)
+{
+	json_t *text = shortened(body, CARD_MAX);
+	json_t *lines =
+		text ? json_pack("[o]", card_line(summary, strlen(summary), "Bolder")) : NULL;
+
+	for (const char *at = json_string_value(text); lines && *at;) {
+		const size_t len = strcspn(at, "\n");
+
+		if (len && json_array_append_new(lines, card_line(at, len, NULL))) {
+			json_decref(lines);
+			lines = NULL;
+		}
+		at += len ?: 1;
+	}
+	json_decref(text);
+	return json_pack("{s:s, s:[{s:s, s:{s:s, s:s, s:s, s:o}}]}", "type", "message",
+			 "attachments", "contentType", "application/vnd.microsoft.card.adaptive",
+			 "content", "$schema", "http://adaptivecards.io/schemas/adaptive-card.json",
+			 "type", "AdaptiveCard", "version", "1.2", "body", lines);
+}
+
 /* Returns false if memory is out. */
 static bool put_webhook(FILE *out, const char *url, const struct notification *n, const char *body)
 {
 	json_t *o = json_pack("{s:o, s:s, s:s, s:s++}", "host", json_text(n->host), "state",
 			      n->state, "summary", n->summary, "text", n->summary, "\n\n", body);
-	char *document = o ? json_line(o, JSON_COMPACT) : NULL;
+	/* The host names of Workflows vary. Slack and others give "attachments" another meaning. */
+	const bool teams = strstr(url, "/triggers/manual/paths/invoke");
+	char *document = NULL;
 
+	if (o && (!teams || !json_object_update_new(o, adaptive_card(n->summary, body))))
+		document = json_line(o, JSON_COMPACT);
 	json_decref(o);
 	if (!document)
 		return false;
-	OPTION(out, "url", url);
 	OPTION(out, "header", "Content-Type: application/json");
 	OPTION(out, "data-raw", document);
 	free(document);
 	return true;
 }
 
-/* A new string, or NULL. */
-static json_t *shortened(const char *body)
+/* Returns false if memory is out. */
+static bool put_message(FILE *out, const struct curl_run *r)
 {
-	const char *end;
+	json_t *body = shortened(r->message->body, BODY_MAX);
+	bool complete = body;
 
-	if (strlen(body) <= BODY_MAX)
-		return json_text(body);
-	end = memrchr(body, '\n', BODY_MAX);
-	return json_sprintf("%.*s\n... see 'holdfast status'\n", end ? (int)(end - body) : 0, body);
+	if (body && r->url)
+		complete = put_webhook(out, r->url, r->message, json_string_value(body));
+	else if (body)
+		put_mail(out, r->settings, r->message, json_string_value(body));
+	json_decref(body);
+	return complete;
 }
 
 /* The caller wipes and frees the result. NULL: memory is out. */
-static char *curl_options(const struct config_notifications *c, enum notify_channel channel,
-			  const struct notification *n)
+static char *curl_options(const struct curl_run *r)
 {
-	json_t *body = shortened(n->body);
 	char *text = NULL;
 	size_t len;
-	FILE *out = body ? open_memstream(&text, &len) : NULL;
-	bool complete = true;
+	FILE *out = open_memstream(&text, &len);
+	bool complete;
 
-	if (out) {
-		(void)fprintf(out, "silent\nshow-error\ngloboff\nmax-time = %d\n", CURL_S);
-		OPTION(out, "output", "/dev/null");
-		OPTION(out, "write-out", "%{response_code}");
-		if (c->ca_file)
-			OPTION(out, "cacert", c->ca_file);
-		if (channel == NOTIFY_MAIL)
-			put_mail(out, c, n, json_string_value(body));
-		else
-			complete = put_webhook(out, c->webhook, n, json_string_value(body));
-		complete &= !ferror(out);
-		complete &= !fclose(out);
-	}
-	json_decref(body);
+	if (!out)
+		return NULL;
+	(void)fprintf(out, "silent\nshow-error\ngloboff\nmax-time = %u\n", CURL_S - r->used_s);
+	OPTION(out, "url", r->url ?: r->settings->smtp);
+	if (r->url)
+		OPTION(out, "write-out", "\n%{response_code}");
+	else
+		OPTION(out, "dump-header", "-"); /* the server's replies */
+	if (r->settings->ca_file)
+		OPTION(out, "cacert", r->settings->ca_file);
+	if (r->plain_login)
+		OPTION(out, "login-options", "AUTH=PLAIN;AUTH=LOGIN");
+	complete = put_message(out, r);
+	complete &= !ferror(out);
+	complete &= !fclose(out);
 	if (complete)
 		return text;
 	free(text);
@@ -161,25 +222,59 @@ static char *curl_options(const struct config_notifications *c, enum notify_chan
 
 /* ---- sending --------------------------------------------------------------------------------- */
 
-static int run_curl(struct snapshot_command *c, enum notify_channel channel,
-		    struct snapshot_error *e)
+static int run_curl(struct curl_run *r, struct snapshot_error *e)
 {
+	char replies[REPLIES_MAX] = "", reason[NOTIFY_REASON_SIZE] = "";
+	char *options = curl_options(r);
+	struct snapshot_command c = { .key = "curl",
+				      .text = "exec curl --disable --config -",
+				      .input = options,
+				      .timeout_ms = COMMAND_MS - r->used_s * 1000,
+				      .cancel = r->cancel,
+				      .raw = replies,
+				      .raw_size = sizeof(replies) };
 	struct snapshot_error cause;
 	int err;
 
-	c->key = "curl";
-	c->text = "exec curl --disable --config -";
-	err = snapshot_command_run(c, &cause);
-	if (err)
-		return snapshot_fail(
-			e, err, "failed", NULL, "the notification by %s has failed: %s",
-			notify_channel_names[channel], strstr(cause.text, "curl: ") ?: cause.text);
+	if (!options)
+		return snapshot_fail(e, -ENOMEM, "internal", NULL, "no memory for the %s", r->what);
+	err = snapshot_command_run(&c, &cause);
+	explicit_bzero(options, strlen(options));
+	free(options);
 	/* --fail would take a redirection for a success. */
-	if (channel == NOTIFY_WEBHOOK && c->output[0] != '2')
-		return snapshot_fail(e, -EIO, "failed", NULL,
-				     "the notification by webhook has failed: HTTP status %.3s",
-				     c->output);
-	return 0;
+	if (!err && (!r->url || c.output[0] == '2'))
+		return 0;
+	if (!r->url) {
+		r->mechanism_failed = strstr(cause.text, "curl: (94)");
+		notify_smtp_reason(replies, r->settings->user, r->settings->password, reason);
+	} else if (!err) {
+		char *status = strrchr(replies, '\n');
+
+		if (status)
+			*status = '\0';
+		notify_http_reason(replies, r->url, reason);
+		(void)snprintf(cause.text, sizeof(cause.text), "HTTP status %.3s", c.output);
+	}
+	return snapshot_fail(e, err ?: -EIO, "failed", NULL, "the %s has failed: %s%s%s", r->what,
+			     strstr(cause.text, "curl: ") ?: cause.text,
+			     *reason ? "; the server said: " : "", reason);
+}
+
+/*
+ * curl prefers GSSAPI, which Exchange offers, and gives up if there is no Kerberos ticket. Only the
+ * second run limits the mechanisms, because some servers take neither PLAIN nor LOGIN. A refused
+ * password is not sent twice.
+ */
+static int send_mail(struct curl_run *r, struct snapshot_error *e)
+{
+	const uint64_t start = reactor_now_ms();
+	const int err = run_curl(r, e);
+
+	r->used_s = (unsigned)((reactor_now_ms() - start + 999) / 1000);
+	if (!r->mechanism_failed || r->used_s >= CURL_S)
+		return err;
+	r->plain_login = true;
+	return run_curl(r, e);
 }
 
 int notify_send(const struct config *cfg, enum notify_channel channel, const struct notification *n,
@@ -192,17 +287,15 @@ int notify_send(const struct config *cfg, enum notify_channel channel, const str
 				      .input = n->body,
 				      .timeout_ms = COMMAND_MS,
 				      .cancel = cancel };
-	char *options;
-	int err;
+	struct curl_run r = { .settings = &cfg->notifications, .message = n, .cancel = cancel };
 
 	if (channel == NOTIFY_COMMAND)
 		return snapshot_command_run(&c, e);
-	options = curl_options(&cfg->notifications, channel, n);
-	if (!options)
-		return snapshot_fail(e, -ENOMEM, "internal", NULL, "no memory for a notification");
-	c.input = options;
-	err = run_curl(&c, channel, e);
-	explicit_bzero(options, strlen(options));
-	free(options);
-	return err;
+	if (channel == NOTIFY_MAIL) {
+		r.what = "notification by mail";
+		return send_mail(&r, e);
+	}
+	r.what = "notification by webhook";
+	r.url = cfg->notifications.webhook;
+	return run_curl(&r, e);
 }

@@ -31,6 +31,8 @@ struct output {
 	char line[SNAPSHOT_PATH_MAX];
 	size_t len;
 	bool line_ended;
+	char *raw; /* where the next byte is copied */
+	size_t raw_left;
 };
 
 /* Returns whether it has read anything. */
@@ -44,6 +46,10 @@ static bool output_read(struct output *o)
 		o->fds[0] = -1;
 	}
 	for (ssize_t i = 0; i < n; i++) {
+		if (o->raw_left > 1) {
+			*o->raw++ = buf[i];
+			o->raw_left--;
+		}
 		if (buf[i] == '\n' || buf[i] == '\r') {
 			o->line_ended = true;
 			continue;
@@ -226,7 +232,8 @@ static int report(const struct snapshot_command *c, int r, int status, const cha
 
 int snapshot_command_run(struct snapshot_command *c, struct snapshot_error *e)
 {
-	struct output out[2] = { { .fds = { -1, -1 } }, { .fds = { -1, -1 }, .join = true } };
+	struct output out[2] = { { .fds = { -1, -1 }, .raw = c->raw, .raw_left = c->raw_size },
+				 { .fds = { -1, -1 }, .join = true } };
 	int status = 0, in = -1, r = output_open(&out[0]);
 	pid_t pid = 0;
 

@@ -20,6 +20,9 @@ struct snapshot_command {
 	const char *state, *summary, *input;
 	unsigned timeout_ms;
 	const atomic_bool *cancel; /* may be NULL */
+	/* Result, unless NULL: the start of its standard output as it is. The caller zeroes it. */
+	char *raw;
+	size_t raw_size;
 	/* Result: the last line of its standard output, with '?' for all but printable ASCII. */
 	char output[SNAPSHOT_PATH_MAX];
 };

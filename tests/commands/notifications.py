@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import email
+import hmac
 import http.server
 import json
 import os
@@ -12,12 +13,14 @@ import socketserver
 import ssl
 import subprocess
 import threading
+import urllib.parse
 
 import deployment_fixture
 from command import CommandTest, main, soon
 from service import STORED, ServiceTest, guide
 
 PASSWORD, TOKEN = 'pa"ss\\ #:wörd-3f9a', "/hook/[t0ken-77c1]"
+WORKFLOW = "/workflows/1f/triggers/manual/paths/invoke?api-version=1&sig=t0ken"
 os.environ["no_proxy"] = "*"
 
 
@@ -41,7 +44,18 @@ class Smtp(socketserver.StreamRequestHandler):
             line = self.rfile.readline().decode()
         self.server.commands.append(line)
         if line.startswith("EHLO"):
-            return "250-mock\r\n" + "250-STARTTLS\r\n" * bool(self.server.tls) + "250 AUTH PLAIN"
+            return "250-mock\r\n" + "250-STARTTLS\r\n" * bool(self.server.tls) + f"250 AUTH {self.server.mechanisms}"
+        if line == "AUTH GSSAPI":
+            return "334 GSSAPI supported"
+        if line.startswith("AUTH") and self.server.quotes_login:
+            if line == "AUTH LOGIN":
+                self.ask("334 VXNlcm5hbWU6")
+            return f"535-5.7.139 disabled\x1b\r\n535 for {self.ask('334 ')} or {PASSWORD} here"
+        if line == "AUTH LOGIN":
+            login = [base64.b64decode(self.ask(f"334 {prompt}")).decode() for prompt in ("VXNlcm5hbWU6", "UGFzc3dvcmQ6")]
+            return "235 ok" if login == ["holdfast@example.com", PASSWORD] else "535 no"
+        if line == "AUTH CRAM-MD5":
+            return "235 ok" if hmac.digest(PASSWORD.encode(), b"abc", "md5").hex() in base64.b64decode(self.ask("334 YWJj")).decode() else "535 no"
         if line == "AUTH PLAIN":
             self.server.during_login()
             return "235 ok" if base64.b64decode(self.ask("334 ")).decode() == f"\0holdfast@example.com\0{PASSWORD}" else "535 no"
@@ -55,10 +69,14 @@ class Smtp(socketserver.StreamRequestHandler):
 class Webhook(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         document = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        status = self.server.status if (self.path, self.headers["Content-Type"]) == (TOKEN, "application/json") else 404
+        status = self.server.status if self.path in (TOKEN, WORKFLOW) and self.headers["Content-Type"] == "application/json" else 404
+        self.answer(status, document)
+
+    def answer(self, status, document):
         self.server.received += [document] * (status == 200)
         self.send_response_only(status)
         self.end_headers()
+        self.wfile.write(f"no channel\n{urllib.parse.quote(self.path)} or {self.path[-5:-1]}\n200".encode())
 
 
 class Mocks:
@@ -71,9 +89,18 @@ class Mocks:
         return server
 
     def setUp(self):
-        self.smtp, self.hook = self.serve(Smtp, tls=None, commands=[]), self.serve(Webhook, status=200)
+        self.smtp, self.hook = self.serve(Smtp, tls=None, commands=[], mechanisms="PLAIN", quotes_login=False), self.serve(Webhook, status=200)
         self.url = f"http://{self.hook.at}{TOKEN}\n"
         super().setUp()
+
+    def offer_tls(self):
+        certificate, key = self.dir / "ca.pem", self.dir / "key.pem"
+        subprocess.run([*"openssl req -x509 -newkey ed25519 -nodes -subj /CN=mock -addext subjectAltName=IP:127.0.0.1".split(),
+                        "-out", certificate, "-keyout", key], check=True, capture_output=True)
+        certificate.chmod(0o644)
+        self.smtp.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.smtp.tls.load_cert_chain(certificate, key)
+        return certificate
 
     def set_both(self, admin, to="a@example.com"):
         admin.text("notify", "set", f"mail_to={to}", f"smtp=smtp://{self.smtp.at}", "webhook=-", stdin=self.url)
@@ -101,12 +128,7 @@ class Service(Mocks, ServiceTest):
         self.assertIn("password:", self.example(0, PASSWORD, "--dry-run").out)
         self.assertEqual(self.smtp.commands, [])
         self.assertIn("STARTTLS", self.example(0, PASSWORD).err)
-        certificate, key = self.dir / "ca.pem", self.dir / "key.pem"
-        subprocess.run([*"openssl req -x509 -newkey ed25519 -nodes -subj /CN=mock -addext subjectAltName=IP:127.0.0.1".split(),
-                        "-out", certificate, "-keyout", key], check=True, capture_output=True)
-        certificate.chmod(0o644)
-        self.smtp.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        self.smtp.tls.load_cert_chain(certificate, key)
+        certificate = self.offer_tls()
         self.assertIn("certificate", self.example(0, PASSWORD).err)
         self.assertNotIn("AUTH PLAIN", self.smtp.commands)
         self.assertIn("Login denied", self.example(0, "wrong", f"ca_file={certificate}").err)
@@ -136,7 +158,43 @@ class Alerts(Mocks, CommandTest):
         self.assertEqual(self.smtp.received[0]["To"].split(), ["gone@example.com,", "a@example.com"])
         self.hook.status = 200
         soon(lambda: "offline" in str(self.hook.received) and not self.request(cmd="status")["notify"])
-        self.assertIn("550", self.holdfast("notify", "test").err)
+        self.assertIn("the server said: 550 unknown", self.holdfast("notify", "test").err)
+
+    def set_login(self):
+        self.text("notify", "set", "mail_to=a@example.com", f"smtp=smtp://{self.smtp.at}", f"ca_file={self.offer_tls()}",
+                  "user=holdfast@example.com", "password=-", stdin=PASSWORD)
+
+    def test_login_mechanisms(self):
+        self.set_login()
+        for self.smtp.mechanisms in "GSSAPI NTLM LOGIN", "CRAM-MD5":
+            self.text("notify", "test")
+            self.assertIn(f"AUTH {self.smtp.mechanisms.split()[-1]}", self.smtp.commands)
+        self.assertEqual(len(self.mails("This message", "notify test")), 2)
+
+    def test_reason_of_a_mail_server(self):
+        self.smtp.quotes_login = True
+        self.set_login()
+        for self.smtp.mechanisms in "PLAIN", "GSSAPI NTLM LOGIN":
+            self.assertIn("said: 535-5.7.139 disabled? 535 for *** or *** *** here", self.holdfast("notify", "test").err)
+
+    def test_reason_of_a_webhook(self):
+        self.hook.status = 410
+        self.assertIn("HTTP status 410; the server said: no channel *** or *** 200",
+                      self.holdfast("notify", "set", "--test", "webhook=-", stdin=self.url).err)
+
+    def test_teams_gets_a_card(self):
+        for url in self.url, self.url.replace(TOKEN, WORKFLOW):
+            self.text("notify", "set", "--test", "webhook=-", stdin=url)
+        plain, teams = [document for document in self.hook.received if document["state"] == "TEST"]
+        card, = teams.pop("attachments")
+        self.assertEqual((teams.pop("type"), teams), ("message", plain))
+        self.assertEqual((card["contentType"], card["content"]["type"]), ("application/vnd.microsoft.card.adaptive", "AdaptiveCard"))
+        self.assertEqual([line["inlines"][0]["text"] for line in card["content"]["body"]], plain["text"].strip().split("\n\n"))
+
+    def test_guide_relay(self):
+        words = guide("monitoring", "relay").split()[1:]
+        self.text(*[f"smtp=smtp://{self.smtp.at}" if word.startswith("smtp=") else word for word in words], f"ca_file={self.offer_tls()}")
+        self.assertIn("MAIL FROM:<holdfast@example.com>", self.smtp.commands)
 
     def restart_with(self, problems):
         self.set_both(self)
@@ -153,6 +211,7 @@ class Alerts(Mocks, CommandTest):
         text = 'ä "quoted";type=x \\" \\n @file =41 %{url} ' + "\\" * 200
         problems = {str(n): {"level": 1, "text": text} for n in range(500)}
         (self.dir / "problems").write_text(json.dumps({"version": 1, "problems": problems}))
+        self.url = self.url.replace(TOKEN, WORKFLOW)
         self.restart_with(self.dir / "problems")
         soon(lambda: self.mails("Resolved", text) and any(text in document["text"] for document in self.hook.received))
 
