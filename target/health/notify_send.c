@@ -25,9 +25,9 @@ enum {
 /* One run of curl. */
 struct curl_run {
 	const struct config_notifications *settings;
-	const char *what; /* for the error's text */
-	const char *url;  /* NULL: mail */
-	const struct notification *message;
+	const char *what;		    /* for the error's text */
+	const char *url;		    /* NULL: mail */
+	const struct notification *message; /* NULL: a GET request */
 	const atomic_bool *cancel;
 	unsigned used_s; /* of CURL_S, by an earlier run */
 	bool plain_login;
@@ -211,7 +211,7 @@ static char *curl_options(const struct curl_run *r)
 		OPTION(out, "cacert", r->settings->ca_file);
 	if (r->plain_login)
 		OPTION(out, "login-options", "AUTH=PLAIN;AUTH=LOGIN");
-	complete = put_message(out, r);
+	complete = !r->message || put_message(out, r);
 	complete &= !ferror(out);
 	complete &= !fclose(out);
 	if (complete)
@@ -297,5 +297,16 @@ int notify_send(const struct config *cfg, enum notify_channel channel, const str
 	}
 	r.what = "notification by webhook";
 	r.url = cfg->notifications.webhook;
+	return run_curl(&r, e);
+}
+
+int notify_send_heartbeat(const struct config *cfg, const atomic_bool *cancel,
+			  struct snapshot_error *e)
+{
+	struct curl_run r = { .settings = &cfg->notifications,
+			      .what = "request to the heartbeat URL",
+			      .url = cfg->notifications.heartbeat,
+			      .cancel = cancel };
+
 	return run_curl(&r, e);
 }

@@ -27,5 +27,8 @@ bool notify_is_configured(const struct config *cfg, enum notify_channel channel)
 /* Takes at most 30 s. Returns 0, or -errno with *e set. */
 int notify_send(const struct config *cfg, enum notify_channel channel, const struct notification *n,
 		const atomic_bool *cancel, struct snapshot_error *e);
+/* The same for a GET request to the heartbeat URL. */
+int notify_send_heartbeat(const struct config *cfg, const atomic_bool *cancel,
+			  struct snapshot_error *e);
 
 #endif
