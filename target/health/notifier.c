@@ -11,6 +11,7 @@
 #include "target/base/job.h"
 #include "target/base/json.h"
 #include "target/health/alerts.h"
+#include "target/health/notify_heartbeat.h"
 #include "target/health/notify_send.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
@@ -77,7 +78,7 @@ json_t *notifier_json(void)
 				"{s:o, s:s}", "text", json_text(notifiers[i].failure), "advice",
 				"it is repeated every minute; try it with 'holdfast notify test'");
 	pthread_mutex_unlock(&failure_lock);
-	return o;
+	return json_is_null(o) ? notify_heartbeat_json() : o;
 }
 
 /* ---- the file -------------------------------------------------------------------------------- */
@@ -221,6 +222,7 @@ json_t *notifier_test(const struct config *cfg, void (*alive)(void), struct snap
 		if (!all[i])
 			snapshot_fail(e, -ENOMEM, "internal", NULL, "out of memory");
 	}
+	notify_heartbeat_test(cfg, alive, sent, e);
 	for (unsigned i = 0; i < NOTIFY_CHANNELS; i++) {
 		if (!all[i])
 			continue;
@@ -272,6 +274,7 @@ unsigned notifier_poll(json_t *(*status)(uint64_t uptime_ms))
 	now += POLL_S;
 	visit_begin(&visit);
 	cfg = daemon_cfg();
+	notify_heartbeat_poll(cfg, now);
 	for (struct notifier *n = notifiers; n < notifiers + NOTIFY_CHANNELS; n++) {
 		delivery_poll(n, now, 0);
 		file_poll(n, now);
@@ -293,6 +296,7 @@ void notifier_stop(void)
 {
 	if (atomic_exchange(&stopped, true))
 		return;
+	notify_heartbeat_stop(STOP_MS);
 	for (struct notifier *n = notifiers; n < notifiers + NOTIFY_CHANNELS; n++) {
 		delivery_poll(n, 0, STOP_MS);
 		file_poll(n, 0);
