@@ -218,7 +218,7 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	Ends the acknowledgement.
 
 *notify test*
-	Has the daemon send a test message by mail, webhook and *notify* command, as configured.
+	Has the daemon send a test message on each configured channel, and a heartbeat.
 
 *top* [*--once*]
 	Shows the load of LUNs and hosts every second, busiest first, until you press *q*. IOPS

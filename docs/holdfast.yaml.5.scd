@@ -273,7 +273,10 @@ slow clients do not block scrapes. See _/usr/share/doc/holdfast/docs/monitoring.
 
 *webhook:* _TEXT_
 	A secret URL. It gets a POST of a JSON object with *host*, *state*, *summary* and the whole
-	message as *text*. Default: none.
+	message as *text*; with /triggers/manual/paths/invoke in the URL (Teams), also a card. Default: none.
+
+*heartbeat:* _TEXT_
+	A secret URL. It gets a GET every minute. Default: none.
 
 *ca_file:* _PATH_
 	The trusted certificates. Default: those of the system.
