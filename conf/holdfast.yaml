@@ -34,7 +34,7 @@ data_dir: /srv/holdfast                 # default: state_dir
 # A command that runs when the health state changes.
 #notify: logger -t holdfast "$HOLDFAST_SUMMARY"
 
-# Mail or a webhook for the same. `holdfast notify set` writes this section, with the secrets password and webhook.
+# Mail or a webhook for the same. `holdfast notify set` writes this section, with the secrets password, webhook and heartbeat.
 #notifications:
 #  mail_to: [admin@example.com]
 #  mail_from: holdfast@example.com

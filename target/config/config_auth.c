@@ -318,5 +318,6 @@ void check_notifications(struct check *k)
 				 "missing (expected both user and password, or neither)");
 	check_hidden(k, map, "password", "no such key");
 	check_hidden(k, map, "webhook", "no such key");
+	check_hidden(k, map, "heartbeat", "no such key");
 	path_pop(k->r, mark);
 }

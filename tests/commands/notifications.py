@@ -72,6 +72,9 @@ class Webhook(http.server.BaseHTTPRequestHandler):
         status = self.server.status if self.path in (TOKEN, WORKFLOW) and self.headers["Content-Type"] == "application/json" else 404
         self.answer(status, document)
 
+    def do_GET(self):
+        self.answer(self.server.status, self.path)
+
     def answer(self, status, document):
         self.server.received += [document] * (status == 200)
         self.send_response_only(status)
@@ -196,6 +199,23 @@ class Alerts(Mocks, CommandTest):
         self.text(*[f"smtp=smtp://{self.smtp.at}" if word.startswith("smtp=") else word for word in words], f"ca_file={self.offer_tls()}")
         self.assertIn("MAIL FROM:<holdfast@example.com>", self.smtp.commands)
 
+    def test_heartbeat(self):
+        self.text("notify", "set", "heartbeat=-", stdin=self.url)
+        soon(lambda: self.hook.received[:2] == [TOKEN] * 2)
+        self.assertEqual(self.json("notify", "test")["sent"], ["heartbeat"])
+        for cure in lambda: setattr(self.hook, "status", 200), lambda: self.text("notify", "set", "heartbeat="):
+            self.hook.status = 404
+            soon(lambda: "heartbeat URL has failed: HTTP status 404" in str(self.request(cmd="status")["problems"]))
+            self.assertIn("404", self.holdfast("notify", "test").err)
+            self.assertNotIn("t0ken", str([self.daemon.text(), self.json("config", "show"), self.request(cmd="status")]))
+            cure()
+            soon(lambda: not self.request(cmd="status")["notify"])
+
+    def test_heartbeat_in_a_comment_is_hidden(self):
+        self.config.write_text(self.config.read_text() + "notifications:\n  starttls: on # heartbeat: http://127.0.0.1/webhook/t0ken\n")
+        self.text("reload")
+        self.assertIn("# heartbeat:********\n", self.text("notify", "set", "--dry-run", "starttls=off"))
+
     def restart_with(self, problems):
         self.set_both(self)
         self.daemon.kill()
@@ -225,7 +245,8 @@ class Alerts(Mocks, CommandTest):
             self.refused(1, "invalid", "notify", "set", key)
         self.refused(2, "bad_argument", "notify", "set", "user=u", "password=visible")
         self.config.chmod(0o644)
-        self.assertIn("others can read", self.holdfast("notify", "set", "webhook=-", stdin=self.url).err)
+        for key in "webhook=-", "heartbeat=-":
+            self.assertIn("others can read", self.holdfast("notify", "set", key, stdin=self.url).err)
 
 
 class Failover(Mocks):

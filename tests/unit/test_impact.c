@@ -562,6 +562,7 @@ static const struct row {
 	{ "notifications.user", TOP("notifications: {user: <a|b>, password: p}"), nothing },
 	{ "notifications.password", TOP("notifications: {password: <a|b>, user: u}"), nothing },
 	{ "notifications.webhook", TOP("notifications: {webhook: 'http://<a|b>'}"), nothing },
+	{ "notifications.heartbeat", TOP("notifications: {heartbeat: 'http://<a|b>'}"), nothing },
 	{ "notifications.ca_file", TOP("notifications: {ca_file: /<a|b>}"), nothing },
 	{ "log_level", TOP("log_level: <info|debug>"), nothing },
 	{ "pr_retain", TOP("pr_retain: <always|standard>"), nothing },

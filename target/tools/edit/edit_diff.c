@@ -57,12 +57,26 @@ static void hide_all(const struct edit *e, const yaml_node_t *n, struct edit_spl
 	}
 }
 
+/* The first, because a URL can contain the name of another key. Returns NULL if there is none. */
+static char *first_secret_key(char *text)
+{
+	static const char *const keys[] = { "secret", "password", "webhook", "heartbeat", NULL };
+
+	for (; *text; text++)
+		for (const char *const *key = keys; *key; key++)
+			if (!strncmp(text, *key, strlen(*key)))
+				return text;
+	return NULL;
+}
+
 /* Hides what follows the key of a secret in a comment. */
 static void hide_comment(char *line)
 {
 	char *at = strchr(line, '#');
 
-	at = at ? strstr(at, "secret") ?: strstr(at, "password") ?: strstr(at, "webhook") : NULL;
+	if (!at)
+		return;
+	at = first_secret_key(at);
 	at = at ? strchr(at, ':') : NULL;
 	if (at && at[1] && strlen(at) > sizeof(stars))
 		memcpy(at + 1, stars, sizeof(stars));

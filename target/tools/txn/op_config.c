@@ -211,7 +211,7 @@ bool txn_notify_set(struct txn *t, const struct txn_key *keys, unsigned nkeys, b
 	ok = txn_config_set(t, full, nkeys);
 	map = ok ? doc_get(&t->edit.doc, t->edit.doc.root, "notifications") : NULL;
 	if (map && !doc_get(&t->edit.doc, map, "mail_to") && !txn_text(t, map, "webhook"))
-		txn_note_add(t, "nothing is sent without mail_to or webhook");
+		txn_note_add(t, "no alert is sent without mail_to or webhook");
 	t->goal.verify = test ? send_test : NULL;
 	free(names);
 	free(full);
