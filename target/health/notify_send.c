@@ -25,8 +25,9 @@ enum {
 /* One run of curl. */
 struct curl_run {
 	const struct config_notifications *settings;
-	const char *what;		    /* for the error's text */
-	const char *url;		    /* NULL: mail */
+	const char *what; /* for the error's text */
+	bool mail;
+	const char *url;
 	const struct notification *message; /* NULL: a GET request */
 	const atomic_bool *cancel;
 	unsigned used_s; /* of CURL_S, by an earlier run */
@@ -183,7 +184,7 @@ static bool put_message(FILE *out, const struct curl_run *r)
 	json_t *body = shortened(r->message->body, BODY_MAX);
 	bool complete = body;
 
-	if (body && r->url)
+	if (body && !r->mail)
 		complete = put_webhook(out, r->url, r->message, json_string_value(body));
 	else if (body)
 		put_mail(out, r->settings, r->message, json_string_value(body));
@@ -202,8 +203,8 @@ static char *curl_options(const struct curl_run *r)
 	if (!out)
 		return NULL;
 	(void)fprintf(out, "silent\nshow-error\ngloboff\nmax-time = %u\n", CURL_S - r->used_s);
-	OPTION(out, "url", r->url ?: r->settings->smtp);
-	if (r->url)
+	OPTION(out, "url", r->url);
+	if (!r->mail)
 		OPTION(out, "write-out", "\n%{response_code}");
 	else
 		OPTION(out, "dump-header", "-"); /* the server's replies */
@@ -242,9 +243,9 @@ static int run_curl(struct curl_run *r, struct snapshot_error *e)
 	explicit_bzero(options, strlen(options));
 	free(options);
 	/* --fail would take a redirection for a success. */
-	if (!err && (!r->url || c.output[0] == '2'))
+	if (!err && (r->mail || c.output[0] == '2'))
 		return 0;
-	if (!r->url) {
+	if (r->mail) {
 		r->mechanism_failed = strstr(cause.text, "curl: (94)");
 		notify_smtp_reason(replies, r->settings->user, r->settings->password, reason);
 	} else if (!err) {
@@ -293,6 +294,8 @@ int notify_send(const struct config *cfg, enum notify_channel channel, const str
 		return snapshot_command_run(&c, e);
 	if (channel == NOTIFY_MAIL) {
 		r.what = "notification by mail";
+		r.mail = true;
+		r.url = cfg->notifications.smtp;
 		return send_mail(&r, e);
 	}
 	r.what = "notification by webhook";

@@ -55,7 +55,8 @@ class Smtp(socketserver.StreamRequestHandler):
             login = [base64.b64decode(self.ask(f"334 {prompt}")).decode() for prompt in ("VXNlcm5hbWU6", "UGFzc3dvcmQ6")]
             return "235 ok" if login == ["holdfast@example.com", PASSWORD] else "535 no"
         if line == "AUTH CRAM-MD5":
-            return "235 ok" if hmac.digest(PASSWORD.encode(), b"abc", "md5").hex() in base64.b64decode(self.ask("334 YWJj")).decode() else "535 no"
+            digest = hmac.digest(PASSWORD.encode(), b"abc", "md5").hex()
+            return "235 ok" if digest in base64.b64decode(self.ask("334 YWJj")).decode() else "535 no"
         if line == "AUTH PLAIN":
             self.server.during_login()
             return "235 ok" if base64.b64decode(self.ask("334 ")).decode() == f"\0holdfast@example.com\0{PASSWORD}" else "535 no"
@@ -92,7 +93,8 @@ class Mocks:
         return server
 
     def setUp(self):
-        self.smtp, self.hook = self.serve(Smtp, tls=None, commands=[], mechanisms="PLAIN", quotes_login=False), self.serve(Webhook, status=200)
+        self.smtp = self.serve(Smtp, tls=None, commands=[], mechanisms="PLAIN", quotes_login=False)
+        self.hook = self.serve(Webhook, status=200)
         self.url = f"http://{self.hook.at}{TOKEN}\n"
         super().setUp()
 
