@@ -100,11 +100,14 @@ static bool has_one_left(const struct target_paths *t)
 
 static json_t *missing_text(const struct host_survey *s, const struct target_paths *t)
 {
+	char where[PHRASE_MAX];
+
+	place(s, &t->missing, where);
 	if (has_one_left(t))
-		return json_sprintf("%s has one path left to %s, and had %u", s->initiator,
-				    t->target, t->expected);
-	return json_sprintf("%s has %u of %u paths to %s", s->initiator, t->have, t->expected,
-			    t->target);
+		return json_sprintf("%s has one path left to %s, and had %u; it lacks a path%s",
+				    s->initiator, t->target, t->expected, where);
+	return json_sprintf("%s has %u of %u paths to %s; it lacks a path%s", s->initiator, t->have,
+			    t->expected, t->target, where);
 }
 
 static json_t *missing_advice(const struct host_survey *s, const struct host_path *p)

@@ -32,6 +32,7 @@ class Paths(TwoNetworks, CommandTest):
             self.a.connect(self)
             self.becomes("degraded", "host_paths")
             self.assertEqual([host["had"] for host in self.request(cmd="status")["one_path"]], [2])
+            self.assertIn("from 127.0.2.97 at portal net2", self.request(cmd="status")["problems"][0]["text"])
         self.assertRegex(self.text("--wide", "host", "list"), r"\na .* 1 of 2 paths\nb .* new\n")
         self.assertRegex(self.text("host", "paths", "a"), r"net1 +127.0.1.97 +up .*\n.* net2 +127.0.2.97 +lost")
         self.assertEqual([path["portal"] for path in self.json("host", "forget-paths", "a")["paths"]], ["net2"])
