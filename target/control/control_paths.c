@@ -14,6 +14,7 @@
 #include "target/control/query_paths.h"
 #include "target/control/query_replica.h"
 #include "target/iscsi/name.h"
+#include "target/live/config_watch.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/observe/paths.h"
@@ -140,19 +141,47 @@ static void check_path(const struct host_survey *s, const struct host_path *p)
 		o->last = s->initiator;
 }
 
-/* The daemon's open files may be the only copy of a disk or of its reservations. */
-static void check_open_files(struct objections *o)
+static bool forbids_stop(const json_t *problem)
+{
+	const struct config *cfg = daemon_cfg();
+	const char *kind = json_get_text(problem, "kind");
+	/* After a failover, the other server uses its own devices and the applied configuration. */
+	const bool starts_here = !cfg->failover;
+	const struct {
+		const char *kind;
+		bool applies;
+	} rows[] = {
+		/* The daemon may have the only copy. */
+		{ "lun_deleted", true },
+		{ "lun_replaced", true },
+		{ "state_dir_deleted", true },
+		{ "state_dir_hidden", true },
+		{ "shared_config_lost", true },
+		/* The next start would not serve a LUN. */
+		{ "lun_moved", !cfg->cluster.name }, /* gateways follow the image */
+		{ "lun_odd_size", true },
+		{ "lun_inaccessible", starts_here },
+		{ "state_dir_denied", starts_here },
+		{ "config_not_grown", true },
+	};
+
+	/* The file can always be corrected, so an acknowledgement does not count. */
+	if (!strcmp(kind, "config_invalid"))
+		return starts_here;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		if (!strcmp(kind, rows[i].kind))
+			return rows[i].applies && !health_acknowledged(problem);
+	return false;
+}
+
+static void check_next_start(struct objections *o)
 {
 	json_t *status = query_status_json(0), *p;
 	size_t i;
 
 	o->failed |= !status;
 	json_array_foreach(json_object_get(status, "problems"), i, p) {
-		const char *kind = json_get_text(p, "kind");
-
-		if (!health_acknowledged(p) &&
-		    (!strcmp(kind, "lun_deleted") || !strcmp(kind, "state_dir_deleted") ||
-		     !strcmp(kind, "state_dir_hidden")))
+		if (forbids_stop(p))
 			object(o,
 			       json_sprintf("%s: see 'holdfast status'", json_get_text(p, "text")));
 	}
@@ -206,7 +235,8 @@ json_t *control_can_stop(struct control_request *rq)
 	const struct config *cfg = daemon_cfg();
 	struct objections o = { json_array() };
 
-	check_open_files(&o);
+	config_watch_refresh();
+	check_next_start(&o);
 	if (cfg->failover)
 		check_replicas(&o);
 	if (cfg->cluster.name)

@@ -38,6 +38,10 @@ class Problems(CommandTest):
     def problems(self):
         return self.request(cmd="problem list")["problems"]
 
+    def problem(self, kind):
+        soon(lambda: kind in [p["kind"] for p in self.problems()])
+        return next(p for p in self.problems() if p["kind"] == kind)
+
     def agree(self, health, *kinds):
         """Waits for these problems, of which acknowledged ones are in brackets, and compares all outputs."""
         soon(lambda: [f"({p['kind']})" if p["acknowledged"] else p["kind"] for p in self.problems()] == list(kinds))
@@ -98,6 +102,19 @@ class Problems(CommandTest):
             soon(lambda: [p["kind"] for p in self.problems()] == ["metrics"])
             self.assertRegex(self.holdfast("status", "--check").out, f"^HOLDFAST WARNING: .*:{API_PORT}: .*in use")
         self.agree("ok")
+
+    def test_the_next_start_would_fail(self):
+        good = self.config.read_text()
+        self.config.write_text(good + "nosuch: 1\n")
+        self.assertIsNotNone(self.problem("config_invalid")["advice"])
+        self.text("problem", "ack", "config_invalid")
+        self.assertRegex(self.holdfast("can-stop").out, "^no: .*the next start would fail")
+        self.config.write_text(good)
+        (self.dir / "disk.img").rename(self.dir / "moved.img")
+        self.agree("warning", "lun_moved")
+        self.assertRegex(self.holdfast("can-stop").out, "^no: disk: ")
+        self.text("problem", "ack", "lun_moved")
+        self.text("can-stop")
 
     def test_no_luns(self):
         for lun in "disk", "other":
