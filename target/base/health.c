@@ -248,7 +248,6 @@ static void check_registrations(struct verdict *v, json_t *o)
 	add(v,
 	    PROBLEM("registrations", text(o, "name"), who,
 		    .advice = "'holdfast pr prune' removes stale ones",
-		    .repair = "holdfast pr prune --force --older-than 30d %s",
 		    .degree = number(o, "used") >= number(o, "max")),
 	    "%s: %lld of %lld registrations are in use by %s", text(o, "name"), number(o, "used"),
 	    number(o, "max"), who);
@@ -272,8 +271,8 @@ static void check_backup(struct verdict *v, json_t *o)
 	char kind[TEXT_MAX];
 	struct problem p = { "backup_", text(o, "name"), kind_of(o, kind) };
 
-	if (!json_is_true(json_object_get(job, "running")) && !is(o, "kind", "renamed") &&
-	    !is(o, "kind", "not_mounted"))
+	if (!json_is_true(json_object_get(job, "running")) &&
+	    (is(o, "kind", "none") || is(o, "kind", "failed") || is(o, "kind", "overdue")))
 		p.repair = "holdfast backup run %s";
 	if (is(o, "kind", "none") && json_is_false(json_object_get(job, "manual")))
 		p.grace_s = FIRST_BACKUP_S;
@@ -288,10 +287,12 @@ static void check_state_dir(struct verdict *v, json_t *o)
 
 static void check_config_file(struct verdict *v, json_t *o)
 {
+	/* Not even an upgrade applies every change that needs a restart. */
+	const bool reloads = !is(o, "state", "invalid") && !is(o, "state", "needs_restart");
+
 	add(v,
 	    PROBLEM("config_", .detail = text(o, "state"),
-		    .repair = is(o, "state", "needs_restart") ? "holdfast upgrade"
-							      : "holdfast reload"),
+		    .repair = reloads ? "holdfast reload" : NULL),
 	    "%s: %s", text(o, "path"), text(o, "text"));
 }
 
@@ -387,7 +388,8 @@ json_t *health_problems(json_t *status)
 		add(&v,
 		    PROBLEM("session_limit",
 			    .advice = "logins are refused at the limit, so raise it",
-			    .repair = repair, .degree = sessions >= max),
+			    .repair = max < SESSIONS_MAX ? repair : NULL,
+			    .degree = sessions >= max),
 		    "%lld of %lld sessions are in use (limits.sessions)", sessions, max);
 	return v.problems;
 }

@@ -286,13 +286,6 @@ static json_t *state_dir_json(void)
 	json_put_string(o, "severity", rows[t].severity);
 	json_put_string(o, "text", rows[t].text);
 	json_object_set_new(o, "advice", state_dir_advice(t));
-	if (t == STATE_HIDDEN) {
-		char copy[64];
-
-		snprintf(copy, sizeof(copy), "cp -au /proc/%d/fd/%d/. %%s/", getpid(),
-			 state_watch_fd());
-		json_object_set_new(o, "repair", health_command(copy, daemon_state.state_dir));
-	}
 	return o;
 }
 

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "target/base/health.h"
 #include "target/base/json.h"
 #include "target/control/host_survey.h"
 #include "target/log/log.h"
@@ -80,17 +79,17 @@ static const char *place(const struct host_survey *s, const struct host_path *p,
 }
 
 /*
- * Takes over text and advice. command: for health_command(). One host's trouble is no
- * failure of the server, so it is never critical.
+ * Takes over text and advice. One host's trouble is no failure of the server, so it is never
+ * critical, and no command on the server repairs it.
  */
 static void add_warning(const struct host_survey *s, const char *kind, unsigned degree,
-			const char *command, json_t *text, json_t *advice)
+			json_t *text, json_t *advice)
 {
 	json_array_append_new(json_object_get(s->arg, "warnings"),
-			      json_pack("{s:s, s:o, s:s, s:i, s:o, s:o, s:o}", "kind", kind,
+			      json_pack("{s:s, s:o, s:s, s:i, s:o, s:o, s:n}", "kind", kind,
 					"subject", json_text(s->initiator), "severity", "warning",
-					"degree", degree, "text", text, "advice", advice, "repair",
-					health_command(command, s->host ?: s->initiator)));
+					"degree", degree, "text", text, "advice", advice,
+					"repair"));
 }
 
 static bool has_one_left(const struct target_paths *t)
@@ -130,7 +129,7 @@ static void add_warnings(const struct host_survey *s, const struct host_verdict 
 	char where[PHRASE_MAX];
 
 	if (h->refusal)
-		add_warning(s, "host_refused", 0, "holdfast host script %s",
+		add_warning(s, "host_refused", 0,
 			    json_sprintf("the login of %s to %s%s was refused: %s", s->initiator,
 					 *h->refusal->target ? h->refusal->target : "discovery",
 					 place(s, h->refusal, where), h->refusal->why),
@@ -139,19 +138,17 @@ static void add_warnings(const struct host_survey *s, const struct host_verdict 
 					 "forget-paths %s'",
 					 argument(s), argument(s)));
 	if (h->state == HOST_LOST)
-		add_warning(s, "host_lost", 0, "holdfast host paths %s",
+		add_warning(s, "host_lost", 0,
 			    json_sprintf("%s has lost all its paths, and did not log out",
 					 s->initiator),
 			    json_sprintf("check the host and its networks; if it is gone for good, "
 					 "run 'holdfast host forget-paths %s'",
 					 argument(s)));
 	else if (h->worst.overdue)
-		add_warning(s, "host_paths", h->worst.overdue,
-			    h->worst.missing.state == PATH_UNUSED ? "holdfast host script %s"
-								  : "holdfast host paths %s",
-			    missing_text(s, &h->worst), missing_advice(s, &h->worst.missing));
+		add_warning(s, "host_paths", h->worst.overdue, missing_text(s, &h->worst),
+			    missing_advice(s, &h->worst.missing));
 	if (h->stale)
-		add_warning(s, "host_credentials", 0, "holdfast host script %s",
+		add_warning(s, "host_credentials", 0,
 			    json_sprintf("%s could not reconnect to %s: the CHAP credentials have "
 					 "changed since its login",
 					 s->initiator, h->stale->target),

@@ -63,9 +63,9 @@ class Problems(CommandTest):
             return now["health"], [{key: p[key] for key in p if key != "group"} for p in now["problems"]]
         soon(lambda: page() == (health, problems))
 
-    def repair(self):
-        for command in self.problems()[0]["repair"].split(" && "):
-            self.text(*shlex.split(command)[1:])
+    def repair(self, kind=None):
+        for command in (self.problem(kind) if kind else self.problems()[0])["repair"].split(" && "):
+            self.text(*shlex.split(command.replace("$$", "1"))[1:])
         self.agree("ok")
 
     def test_repairs(self):
@@ -80,6 +80,37 @@ class Problems(CommandTest):
         hosts.tell("open", TARGET, f"{IQN}:a", 9)
         self.agree("warning", "session_limit")
         self.repair()
+
+    def test_repairs_of_disks(self):
+        self.text("lun", "add", "kvm/2", "bad", "backend=memory", "size=1M", f"filters=fault:op=write+flush,while={self.dir}/fail")
+        hosts = self.hosts()
+        session = hosts.login("a")
+        hosts.ask(session, {"lun": 2}, "00" * 6)
+        hosts.tell("write_at", session, 2, 0, 512)
+        (self.dir / "fail").touch()
+        hosts.ask(session, {"lun": 2}, "35" + "00" * 9)
+        (self.dir / "fail").unlink()
+        self.repair("lun_failed")
+        (self.dir / "fail").touch()
+        for _ in range(5):
+            hosts.tell("write_at", session, 2, 0, 512)
+        (self.dir / "fail").unlink()
+        self.repair("lun_io_errors")
+        os.truncate(self.dir / "disk.img", 4096)
+        self.problem("lun_shrunk")
+        (self.dir / "disk.img").write_bytes(b"\1" * (1 << 20))
+        self.repair("lun_shrunk")
+
+    def test_repairs_of_backups(self):
+        (self.dir / "backups").mkdir()
+        self.text("backup", "add", "job", "luns=disk", f"to={self.dir}/backups", "manual=on")
+        self.repair("backup_none")
+        (self.dir / "backups").rename(self.dir / "away")
+        (self.dir / "backups").touch()
+        self.holdfast("backup", "run", "job")
+        (self.dir / "backups").unlink()
+        (self.dir / "away").rename(self.dir / "backups")
+        self.repair("backup_failed")
 
     def test_deleted_state_dir(self):
         soon((self.dir / "state/applied.yaml").exists)
@@ -106,7 +137,7 @@ class Problems(CommandTest):
     def test_the_next_start_would_fail(self):
         good = self.config.read_text()
         self.config.write_text(good + "nosuch: 1\n")
-        self.assertIsNotNone(self.problem("config_invalid")["advice"])
+        self.assertIsNone(self.problem("config_invalid")["repair"])
         self.text("problem", "ack", "config_invalid")
         self.assertRegex(self.holdfast("can-stop").out, "^no: .*the next start would fail")
         self.config.write_text(good)
@@ -208,7 +239,10 @@ class Problems(CommandTest):
                                                                                   "witness/health.c"])]
         source = re.sub(r'"\s+"', "", "".join(file.read_text() for file in files))
         repairs = {command for line in re.findall(r'"(holdfast [^"]*)"', source) for command in re.split(r" && | \| ", line)}
-        self.assertIn("holdfast lun online %s", repairs)
+        # Each of these changes something, and prints no secret. A new one needs a test that it ends its problem.
+        self.assertEqual({" ".join(command.split()[1:3]) for command in repairs},
+                         {"lun online", "lun offline", "lun recover", "reload", "upgrade", "config set", "snapshot create", "backup run",
+                          "pair repair", "cluster export", "cluster import"})
         for command in sorted(repairs):
             with self.subTest(command):
                 done = self.holdfast(*re.sub(r"%[.\d]*s", "nosuch", re.sub(r"%lld|\$\$", "20", command)).split()[1:])
