@@ -418,6 +418,12 @@ bool health_acknowledged(const json_t *problem)
 	return json_is_true(json_object_get(problem, "acknowledged"));
 }
 
+unsigned health_space_degree(uint64_t avail, uint64_t size)
+{
+	return (avail < size / 10) + (avail < size / 20) + (avail < size / 50) +
+	       (avail < size / 100);
+}
+
 json_t *health_worst(const json_t *problems)
 {
 	json_t *worst = NULL, *p;

@@ -8,6 +8,7 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 /* Also the exit status of `status --check`. */
 enum health { HEALTH_OK, HEALTH_WARNING, HEALTH_CRITICAL };
@@ -24,6 +25,8 @@ json_t *health_worst(const json_t *problems);
 enum health health_level(const json_t *problem); /* NULL: HEALTH_OK */
 const char *health_text(const json_t *problem);
 bool health_acknowledged(const json_t *problem);
+/* A degree for a shortage: 0, and one more below each of 10, 5, 2 and 1 percent of free space. */
+unsigned health_space_degree(uint64_t avail, uint64_t size);
 /* A new string, with `word` quoted for a shell in place of each %s. template NULL: null. */
 json_t *health_command(const char *template, const char *word);
 

@@ -59,6 +59,18 @@ static json_t *job_json(const struct config *cfg, const struct config_backup *b,
 	return o;
 }
 
+/* Rises when the newest backup is 4, 8, 16, ... intervals old. */
+static int age_degree(const struct config_backup *b, const struct backup_status *s)
+{
+	int degree = 0;
+
+	if (b->manual || !b->every || !s->success)
+		return 0;
+	for (int64_t n = (time(NULL) - s->success) / (int64_t)b->every; n >= 4; n /= 2)
+		degree++;
+	return degree;
+}
+
 static json_t *warning_json(const struct config_backup *b, const struct backup_status *s)
 {
 	static const char *const texts[] = {
@@ -75,9 +87,9 @@ static json_t *warning_json(const struct config_backup *b, const struct backup_s
 
 	snprintf(text, sizeof(text), "%s%s", texts[s->state],
 		 s->state == BACKUP_OK ? s->warning : s->error);
-	return json_pack("{s:s, s:s, s:o, s:o}", "name", b->name, "kind",
+	return json_pack("{s:s, s:s, s:o, s:o, s:i}", "name", b->name, "kind",
 			 s->state == BACKUP_OK ? "retention" : states[s->state], "text",
-			 json_text(text), "advice", json_text(advice));
+			 json_text(text), "advice", json_text(advice), "degree", age_degree(b, s));
 }
 
 static json_t *damage_json(const struct config_backup *b, const struct backup_status *s)

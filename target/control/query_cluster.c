@@ -277,6 +277,7 @@ static void warn_of_numbers(json_t *list)
 	warn(list, "lun_numbers_differ", "", "warning", text,
 	     "use the same numbers on all gateways: a host that addresses the disk by its number "
 	     "finds no disk or another one over some of its paths");
+	json_put_int(json_last(list), "degree", n);
 }
 
 static void warn_of_copy_offload(json_t *list)
@@ -290,6 +291,7 @@ static void warn_of_copy_offload(json_t *list)
 		 n == 1 ? "" : "s", n == 1 ? "namely" : "such as", why);
 	warn(list, "copy_offload_differs", "", "warning", text,
 	     "use the same value on all gateways: a host may read it over any path");
+	json_put_int(json_last(list), "degree", n);
 }
 
 static void warn_of_groups(json_t *list)
@@ -305,6 +307,7 @@ static void warn_of_groups(json_t *list)
 	warn(list, "lun_group_split", "", "warning", text,
 	     "the gateways reunite a group when one of them can serve all its LUNs; their logs say "
 	     "why a LUN moved alone, and 'holdfast cluster move' tries at once");
+	json_put_int(json_last(list), "degree", n);
 }
 
 static void warn_of_difference(void *list, const char *gateway, enum difference kind,
@@ -357,6 +360,7 @@ static void warn_of_check(json_t *list, const struct takeover *t, bool is_own)
 	warn(list, "takeover_check", t->gateway, is_own ? "critical" : "warning", text,
 	     "correct that before you stop another gateway; the log of that gateway names each "
 	     "LUN, and 'holdfast reload' there repeats the check");
+	json_put_int(json_last(list), "degree", t->failing);
 }
 
 static void warn_of_shared_config(json_t *list, const struct cluster_status *s)
@@ -508,6 +512,7 @@ static json_t *warnings_json(const struct listing *l)
 		     "correct its configuration before you stop another gateway; if the change is "
 		     "intended, take the LUN offline on all gateways and use 'holdfast cluster "
 		     "redefine LUN'");
+		json_put_int(json_last(list), "degree", s->nunlike);
 	}
 	if (gone) {
 		snprintf(text, sizeof(text),
@@ -517,6 +522,7 @@ static json_t *warnings_json(const struct listing *l)
 		warn(list, "ceph_partly_reached", s->rules.me, "warning", text,
 		     "look at the network between this server and each of Ceph's hosts: cables, "
 		     "switches, MTU");
+		json_put_int(json_last(list), "degree", gone);
 	}
 	warn_of_luns(list, "luns_unowned", "critical", "nobody serves", l->unserved,
 		     "start the gateway that had it, or add the LUN to the configuration of "

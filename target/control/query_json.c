@@ -93,13 +93,16 @@ void query_put_why(json_t *o, const struct lu *lu)
 }
 
 /* A state hides the lesser troubles of its LUN, but a new one must end an acknowledgement. */
-static unsigned count_troubles(const struct query_lu *q)
+static unsigned trouble_degree(const struct query_lu *q)
 {
+	const uint32_t troubles = trouble_of(q->lu->be);
 	char why[512];
 
 	if (!lun_state_served(q->state))
 		return 0;
-	return (unsigned)__builtin_popcount(trouble_of(q->lu->be)) +
+	return (unsigned)__builtin_popcount(troubles) +
+	       (troubles & 1U << TROUBLE_SPACE ? health_space_degree(q->store.free, q->store.size)
+					       : 0) +
 	       io_errors_why(q->lu, why, sizeof(why));
 }
 
@@ -119,7 +122,7 @@ static json_t *lu_troubles_json(const struct query_lu *v, unsigned n)
 		json_put_string(o, "severity", v[i].state->severity);
 		json_object_set_new(o, "repair",
 				    health_command(v[i].state->repair, v[i].lu->id.name));
-		json_put_int(o, "degree", count_troubles(&v[i]));
+		json_put_int(o, "degree", trouble_degree(&v[i]));
 		query_put_why(o, v[i].lu);
 		json_array_append_new(a, o);
 	}

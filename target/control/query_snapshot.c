@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "target/base/health.h"
 #include "target/base/size_text.h"
 #include "target/config/config_schema.h"
 #include "target/manage/daemon_state.h"
@@ -109,6 +110,7 @@ static void add_warnings(json_t *list, const struct lu *lu, const struct snapsho
 			       size_text(s->free, a, sizeof(a)), size_text(s->total, b, sizeof(b)));
 		warn(list, lu, "no_space", text,
 		     "delete snapshots, enlarge the file system, or lower snapshots.reserve");
+		json_put_int(json_last(list), "degree", health_space_degree(s->free, s->total));
 	}
 	if (s->history_lost) {
 		(void)snprintf(a, sizeof(a), "of %u", s->keep);
@@ -117,6 +119,8 @@ static void add_warnings(json_t *list, const struct lu *lu, const struct snapsho
 			       s->scheduled, s->every ? a : "left");
 		warn(list, lu, "history_lost", text,
 		     "free space, enlarge the file system, or lower snapshots.keep");
+		json_put_int(json_last(list), "degree",
+			     s->keep > s->scheduled ? s->keep - s->scheduled : 0);
 	}
 }
 

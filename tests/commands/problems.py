@@ -7,6 +7,7 @@ import re
 import shlex
 import shutil
 import socket
+import subprocess
 import threading
 import time
 import urllib.request
@@ -146,6 +147,20 @@ class Problems(CommandTest):
         self.assertRegex(self.holdfast("can-stop").out, "^no: disk: ")
         self.text("problem", "ack", "lun_moved")
         self.text("can-stop")
+
+    def test_less_space_ends_an_acknowledgement(self):
+        self.need_mounts()
+        small = self.dir / "small"
+        small.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=10M", "none", small], check=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", small], check=True)
+        (small / "first").write_bytes(bytes(8400 << 10))
+        self.text("lun", "add", "kvm", "thin", f"path={small}/thin.img", "size=5M")
+        self.problem("lun_nearly_full")
+        self.text("problem", "ack", "lun_nearly_full")
+        self.agree("ok", "(lun_nearly_full)")
+        (small / "second").write_bytes(bytes(1700 << 10))
+        self.agree("warning", "lun_nearly_full")
 
     def test_no_luns(self):
         for lun in "disk", "other":
