@@ -57,10 +57,11 @@ static void publish(struct file *f, const struct file_space *s)
 {
 	const bool counts = !f->device && !f->readonly;
 
+	/* Also of a block device or a read-only file: the status checks the RAID below it. */
+	__atomic_store_n(&f->be->space.dev, f->dev, __ATOMIC_RELAXED);
 	/* f was opened during a check that saw only read-only files, or the check failed. */
 	if (counts && !s->all)
 		return;
-	__atomic_store_n(&f->be->space.dev, counts ? f->dev : 0, __ATOMIC_RELAXED);
 	__atomic_store_n(&f->be->space.size, counts ? s->all : 0, __ATOMIC_RELAXED);
 	__atomic_store_n(&f->be->space.free, counts ? s->free : 0, __ATOMIC_RELAXED);
 	__atomic_store_n(&f->be->space.grow, f->grows, __ATOMIC_RELAXED);

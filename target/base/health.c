@@ -334,6 +334,7 @@ static const struct part {
 	{ "snapshots", check_snapshot, "warnings" },
 	{ "backups", check_backup, "warnings" },
 	{ "state_dir", check_state_dir },
+	{ "store_warnings", check_warning },
 	{ "config_file", check_config_file },
 	{ "replicas", check_replica },
 	{ "pair", check_warning, "warnings" },

@@ -349,6 +349,7 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_object_set_new(o, "recent", query_recent_all_json(lus, nlus));
 	json_object_set_new(o, "space", query_tightest_json(lus, nlus));
 	json_object_set_new(o, "stores", query_stores_json(lus, nlus));
+	json_object_set_new(o, "store_warnings", query_store_warnings_json(lus, nlus));
 	json_object_set_new(o, "snapshots", query_snapshot_status_json());
 	json_object_set_new(o, "backups", query_backups_json());
 	json_object_set_new(o, "reactors", reactors);

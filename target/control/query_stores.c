@@ -4,10 +4,13 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "target/control/pool_space.h"
+#include "target/health/raid.h"
 #include "target/manage/open.h"
+#include "target/state/state_watch.h"
 
 /* size 0: it is not known. */
 static json_t *store_new(const char *type, const char *name, uint64_t size, uint64_t avail)
@@ -69,5 +72,20 @@ json_t *query_stores_json(const struct query_lu *v, unsigned n)
 				     (q->state->unserved ? l->size : q->caps.size));
 	}
 	json_decref(by_id);
+	return list;
+}
+
+json_t *query_store_warnings_json(const struct query_lu *v, unsigned n)
+{
+	struct raid_user *users = calloc(n + 1, sizeof(*users));
+	json_t *list;
+
+	if (!users)
+		return NULL;
+	for (unsigned i = 0; i < n; i++)
+		users[i] = (struct raid_user){ v[i].lu->id.name, v[i].store.dev };
+	users[n].dev = state_watch_device();
+	list = raid_warnings(users, n + 1);
+	free(users);
 	return list;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The space of the file systems and Ceph pools that hold LUNs. */
+/* The space and the health of the file systems, devices and Ceph pools that hold LUNs. */
 #ifndef TARGET_CONTROL_QUERY_STORES_H
 #define TARGET_CONTROL_QUERY_STORES_H
 
@@ -7,5 +7,7 @@
 
 /* The member "stores" of the status, a new array. Any thread but a reactor; does not block. */
 json_t *query_stores_json(const struct query_lu *v, unsigned n);
+/* The same for "store_warnings". NULL: out of memory. */
+json_t *query_store_warnings_json(const struct query_lu *v, unsigned n);
 
 #endif

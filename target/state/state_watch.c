@@ -25,6 +25,7 @@ enum {
 static char *dir;
 static int dir_fd = -1;
 static enum state_trouble now; /* atomic */
+static dev_t device;	       /* atomic */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static bool ended;
 
@@ -40,6 +41,7 @@ static enum state_trouble look(void)
 
 	if (fstat(dir_fd, &was))
 		return STATE_GOOD;
+	__atomic_store_n(&device, was.st_dev, __ATOMIC_RELAXED);
 	if (state_dir_is_denied(dir))
 		return STATE_DENIED;
 	if (!was.st_nlink || saved_deleted())
@@ -114,6 +116,11 @@ void state_watch_give(void)
 enum state_trouble state_trouble(void)
 {
 	return __atomic_load_n(&now, __ATOMIC_RELAXED);
+}
+
+dev_t state_watch_device(void)
+{
+	return __atomic_load_n(&device, __ATOMIC_RELAXED);
 }
 
 int state_watch_fd(void)

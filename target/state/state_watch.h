@@ -8,6 +8,7 @@
 #define TARGET_STATE_WATCH_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 enum state_trouble {
 	STATE_GOOD,
@@ -32,5 +33,7 @@ void state_watch_give(void);
 enum state_trouble state_trouble(void);
 /* A descriptor of the directory as it was at the start, for people who save its files; or -1. */
 int state_watch_fd(void);
+/* The device of its file system; 0: not known yet. Any thread. */
+dev_t state_watch_device(void);
 
 #endif

@@ -162,6 +162,40 @@ class Problems(CommandTest):
         (small / "second").write_bytes(bytes(1700 << 10))
         self.agree("warning", "lun_nearly_full")
 
+    def test_degraded_raid(self):
+        """The file system is on a logical volume in a partition of md0. Nothing uses md1."""
+        def write(name, text):
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / "new").write_text(f"{text}\n")
+            (root / "new").rename(root / name)
+        root, device = self.dir / "sys", self.dir.stat().st_dev
+        (root / "dev/block").mkdir(parents=True)
+        for name, number in (("md0", "9:900"), ("md1", "9:901"), ("md0/md0p1", "259:900"),
+                             ("dm-0", f"{os.major(device)}:{os.minor(device)}")):
+            write(f"block/{name}/dev", number)
+            (root / "block" / name / "holders").mkdir()
+            (root / "dev/block" / number).symlink_to(root / "block" / name)
+        (root / "block/md0/md0p1/holders/dm-0").symlink_to(root / "block/dm-0")
+        write("block/md1/md/degraded", 1)
+        write("block/md0/md/degraded", 0)
+        write("block/md0/md/sync_action", "check")
+        self.daemon.kill()
+        self.daemon.command = ("env", f"HOLDFAST_SYSFS={root}", *self.daemon.command)
+        self.start_daemon()
+        self.text("lun", "set", "--force", "disk", "readonly=on")
+        self.text("upgrade")
+        self.agree("ok")
+        write("block/md0/md/degraded", 1)
+        soon(lambda: self.problem("raid_degraded")["text"] == "the RAID md0 below LUN disk and 1 more is degraded by 1 disk")
+        self.text("problem", "ack", "raid_degraded", "md0")
+        write("block/md0/md/sync_action", "recover")
+        self.agree("ok", "(raid_degraded)")
+        self.assertIn("being rebuilt", self.text("status"))
+        write("block/md0/md/degraded", 2)
+        self.text("lun", "remove", "--force", "disk")
+        self.agree("warning", "raid_degraded")
+        self.assertIn("below state_dir is degraded by 2 disks", self.text("status"))
+
     def test_no_luns(self):
         for lun in "disk", "other":
             self.text("lun", "remove", "--force", lun)
