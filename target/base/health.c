@@ -14,6 +14,7 @@ enum {
 	SESSIONS_PERCENT = 90,	/* of sessions_max: a warning */
 	SESSIONS_MAX = 65535,	/* of limits.sessions */
 	FIRST_BACKUP_S = 86400, /* the time that a new job has for it */
+	STAGE_DEGREES = 1000,	/* more than any degree within a stage */
 	TEXT_MAX = 900,		/* a line of a mail has at most 998 bytes (RFC 5322 2.1.1) */
 };
 
@@ -35,6 +36,47 @@ struct problem {
 	long long degree, grace_s;
 };
 #define PROBLEM(...) (&(const struct problem){ __VA_ARGS__ })
+
+/* The later stages of problems. A source reports one stage of a problem at a time. */
+static const struct stage {
+	const char *prefix, *detail; /* together, the kind */
+	const char *first;	     /* the detail of the first stage, which ends the key of all */
+	unsigned rank;
+} stages[] = {
+	{ "lun_", "full", "nearly_full", 1 },
+	{ "lun_", "no_space", "nearly_full", 2 },
+	{ "lun_", "hung", "slow", 1 },
+	{ "lun_", "failed", "io_errors", 1 },
+	{ "lun_", "replaced", "moved", 1 },
+	{ "lun_", "deleted", "moved", 2 },
+	{ "lun_", "no_answer", "opening", 1 },
+	{ "lun_", "exchanged", "crashed", 1 },
+	{ "state_dir_", "deleted", "hidden", 1 },
+	{ "config_", "invalid", "changed", 1 },
+	{ "backup_", "failed", "overdue", 1 },
+	{ "replica_", "disconnected", "out_of_date", 1 },
+	{ "replica_", "peer_disk_failed", "out_of_date", 2 },
+	{ "replica_", "disk_failed", "out_of_date", 3 },
+	{ "", "host_lost", "host_paths", 1 },
+	{ "", "gateway_dead", "gateway_stopped", 1 },
+	{ "", "gateway_cut_off", "ceph_stalled", 1 },
+};
+
+static const struct stage *find_stage(const char *kind)
+{
+	for (size_t i = 0; i < sizeof(stages) / sizeof(stages[0]); i++) {
+		const size_t len = strlen(stages[i].prefix);
+
+		if (!strncmp(kind, stages[i].prefix, len) && !strcmp(kind + len, stages[i].detail))
+			return &stages[i];
+	}
+	return NULL;
+}
+
+static long long base_degree(const struct stage *s)
+{
+	return s ? (long long)s->rank * STAGE_DEGREES : 0;
+}
 
 static const char *text(const json_t *o, const char *member)
 {
@@ -115,7 +157,8 @@ static void __attribute__((format(printf, 3, 4))) add(struct verdict *v, const s
 	const bool critical = p->critical || is(v->source, "severity", "critical");
 	const char *subject = p->subject ?: "", *detail = p->detail ?: "";
 	const char *last = strrchr(p->kind, '_');
-	char raw[2 * TEXT_MAX], line[TEXT_MAX], name[TEXT_MAX];
+	char raw[2 * TEXT_MAX], line[TEXT_MAX], name[TEXT_MAX], kind[TEXT_MAX];
+	const struct stage *stage;
 	json_t *o;
 	va_list ap;
 
@@ -127,19 +170,21 @@ static void __attribute__((format(printf, 3, 4))) add(struct verdict *v, const s
 	/* After '|' a monitoring system expects performance data. */
 	for (char *c = line; (c = strchr(c, '|'));)
 		*c = '/';
+	(void)snprintf(kind, sizeof(kind), "%s%s", p->kind, last && !last[1] ? detail : "");
+	stage = find_stage(kind);
 	/* notified.json has such keys of earlier versions. */
 	(void)snprintf(raw, sizeof(raw), "%s/%s/%s/%s",
 		       health_name(critical ? HEALTH_CRITICAL : HEALTH_WARNING), v->part, subject,
-		       detail);
-	o = json_pack("{s:s+, s:o, s:s, s:o, s:s?, s:o, s:I, s:o, s:o*}", "kind", p->kind,
-		      last && !last[1] ? detail : "", "subject", json_text(name), "level",
-		      critical ? "critical" : "warning", "text", json_text(line), "advice",
-		      has_text(v->source, "advice") ? text(v->source, "advice") : p->advice,
-		      "repair",
-		      has_text(v->source, "repair") ? json_text(text(v->source, "repair"))
-						    : health_command(p->repair, name),
-		      "degree", (json_int_t)(p->degree ?: number(v->source, "degree")), "key",
-		      json_text(raw), "grace_s", p->grace_s ? json_integer(p->grace_s) : NULL);
+		       stage ? stage->first : detail);
+	o = json_pack(
+		"{s:o, s:o, s:s, s:o, s:s?, s:o, s:I, s:o, s:o*}", "kind", json_text(kind),
+		"subject", json_text(name), "level", critical ? "critical" : "warning", "text",
+		json_text(line), "advice",
+		has_text(v->source, "advice") ? text(v->source, "advice") : p->advice, "repair",
+		has_text(v->source, "repair") ? json_text(text(v->source, "repair"))
+					      : health_command(p->repair, name),
+		"degree", base_degree(stage) + (p->degree ?: number(v->source, "degree")), "key",
+		json_text(raw), "grace_s", p->grace_s ? json_integer(p->grace_s) : NULL);
 	if (json_array_append_new(v->problems, o)) {
 		json_decref(v->problems);
 		v->problems = NULL;
@@ -417,6 +462,18 @@ const char *health_text(const json_t *problem)
 bool health_acknowledged(const json_t *problem)
 {
 	return json_is_true(json_object_get(problem, "acknowledged"));
+}
+
+struct health_stage health_stage_of(const json_t *problem)
+{
+	const struct stage *s = find_stage(text(problem, "kind"));
+	const char *id = strchrnul(text(problem, "key"), '/');
+	struct health_stage out = { .degree = (uint64_t)(number(problem, "degree") -
+							 base_degree(s)) };
+
+	(void)snprintf(out.id, sizeof(out.id), "%.*s%s",
+		       (int)(strlen(id) - (s ? strlen(s->first) : 0)), id, s ? s->detail : "");
+	return out;
 }
 
 unsigned health_space_degree(uint64_t avail, uint64_t size)

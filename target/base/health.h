@@ -25,6 +25,16 @@ json_t *health_worst(const json_t *problems);
 enum health health_level(const json_t *problem); /* NULL: HEALTH_OK */
 const char *health_text(const json_t *problem);
 bool health_acknowledged(const json_t *problem);
+/*
+ * Some kinds are stages of one problem, such as lun_nearly_full and lun_full. They have the same
+ * key after the level, and a worse stage has a higher degree. This returns an ID that differs for
+ * each stage, and the degree within that stage.
+ */
+struct health_stage {
+	char id[2048];
+	uint64_t degree;
+};
+struct health_stage health_stage_of(const json_t *problem);
 /* A degree for a shortage: 0, and one more below each of 10, 5, 2 and 1 percent of free space. */
 unsigned health_space_degree(uint64_t avail, uint64_t size);
 /* A new string, with `word` quoted for a shell in place of each %s. template NULL: null. */

@@ -22,8 +22,9 @@ static pthread_mutex_t file_lock = PTHREAD_MUTEX_INITIALIZER; /* taken before `l
 static char path[PATH_MAX];
 static bool loaded;
 
-/* The objects are indexed by ID, and share nothing with any status. */
+/* The objects are indexed by the ID of a stage, and share nothing with any status. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+/* It also has a problem under id_of(), so that the next stage inherits its times. */
 static json_t *present;	     /* "since", "acknowledged", and "seen_ns" on the monotonic clock */
 static json_t *acknowledged; /* as in the file */
 static json_t *awaited;	     /* acknowledgements from the file whose problem has not returned yet */
@@ -137,16 +138,20 @@ static const char *id_of(const json_t *problem)
 static bool annotate(json_t *p, json_t *next, uint64_t now_ns)
 {
 	const char *id = id_of(p);
-	const json_t *ack = json_object_get(acknowledged, id), *last = json_object_get(present, id);
+	const struct health_stage stage = health_stage_of(p);
+	const json_t *ack = json_object_get(acknowledged, stage.id),
+		     *last = json_object_get(present, id);
 	const uint64_t since = json_get_int(ack ?: last, "since") ?: (uint64_t)time(NULL);
 	const uint64_t seen_ns = last ? json_get_int(last, "seen_ns") : now_ns;
 	const uint64_t grace_ns = json_get_int(p, "grace_s") * SECOND_NS;
-	const bool covered = health_level(p) <= health_level(ack) &&
-			     json_get_int(p, "degree") <= json_get_int(ack, "degree");
+	const bool covered =
+		health_level(p) <= health_level(ack) && stage.degree <= json_get_int(ack, "degree");
 
 	json_object_set_new(next, id,
 			    json_pack("{s:I, s:I, s:b}", "since", (json_int_t)since, "seen_ns",
-				      (json_int_t)seen_ns, "acknowledged", covered));
+				      (json_int_t)seen_ns, "acknowledged", false));
+	json_object_set_new(next, stage.id, json_deep_copy(json_object_get(next, id)));
+	json_put_bool(json_object_get(next, stage.id), "acknowledged", covered);
 	json_put_time(p, "since", since * SECOND_NS);
 	json_put_bool(p, "acknowledged", covered);
 	json_object_del(p, "grace_s");
@@ -227,7 +232,8 @@ bool problems_publish(json_t *status, uint64_t begun_ns)
 
 void problems_acknowledge(json_t *problem, bool on)
 {
-	const char *id = id_of(problem);
+	const struct health_stage stage = health_stage_of(problem);
+	const char *id = stage.id;
 	const json_t *record;
 
 	pthread_mutex_lock(&lock);
@@ -238,7 +244,7 @@ void problems_acknowledge(json_t *problem, bool on)
 		json_object_set_new(acknowledged, id,
 				    json_pack("{s:i, s:I, s:I}", "level",
 					      (int)health_level(problem), "degree",
-					      (json_int_t)json_get_int(problem, "degree"), "since",
+					      (json_int_t)stage.degree, "since",
 					      (json_int_t)json_get_int(record, "since")));
 	json_put_bool(problem, "acknowledged", json_object_get(acknowledged, id));
 	unsaved = true;

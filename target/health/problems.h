@@ -2,11 +2,11 @@
 /*
  * The daemon's list of problems: those of base/health.h, with the time at which each was first
  * seen, and whether it is acknowledged. An acknowledgement ends when its problem is absent, or has
- * a higher level or degree. After a start, LUNs and hosts arrive gradually, so a stored one waits
- * PROBLEMS_SETTLE_S for its problem.
+ * another kind, or a higher level or degree. After a start, LUNs and hosts arrive gradually, so a
+ * stored one waits PROBLEMS_SETTLE_S for its problem.
  *
  * acknowledged.json in state_dir, version 1: {"version": 1, "problems": {ID: {"level": 1 or 2,
- * "degree": N, "since": SECONDS_SINCE_1970}, ...}}. ID is the problem's key from its first '/'. An
+ * "degree": N, "since": SECONDS_SINCE_1970}, ...}}. ID and N are from health_stage_of(). An
  * unreadable file counts as empty.
  *
  * Any thread but a reactor. Only problems_save() waits for a disk without a limit.

@@ -77,6 +77,45 @@ static void test_worse(void)
 	end();
 }
 
+static bool lun_gives(const char *state, const char *severity, const char *expected)
+{
+	return has_health(expected, "troubles",
+			  json_pack("[{s:s, s:s, s:s, s:i}]", "name", "d", "state", state,
+				    "severity", severity, "degree", 1));
+}
+
+static const json_t *problem(void)
+{
+	return json_last(json_object_get(status, "problems"));
+}
+
+static void test_stages(void)
+{
+	json_t *stored = json_pack("{s:i, s:{s:{s:i, s:i, s:i}}}", "version", 1, "problems",
+				   "/troubles/d/full", "level", 2, "degree", 1, "since", 60);
+	char file[128];
+
+	begin();
+	(void)snprintf(file, sizeof(file), "%s/acknowledged.json", dir);
+	CU_ASSERT_EQUAL(json_dump_file(stored, file, 0), 0); /* as 0.5.0 wrote it */
+	json_decref(stored);
+	restart();
+	CU_ASSERT(lun_gives("full", "critical", "ok"));
+	CU_ASSERT(lun_gives("nearly_full", "warning", "warning"));
+	CU_ASSERT_STRING_EQUAL(json_get_text(problem(), "key"), "WARNING/troubles/d/nearly_full");
+	acknowledge();
+	CU_ASSERT(lun_gives("full", "critical", "critical"));
+	CU_ASSERT_STRING_EQUAL(json_get_text(problem(), "key"), "CRITICAL/troubles/d/nearly_full");
+	CU_ASSERT_STRING_EQUAL(json_get_text(problem(), "kind"), "lun_full");
+	CU_ASSERT_STRING_EQUAL(json_get_text(problem(), "since"), "1970-01-01T00:01:00.000Z");
+	CU_ASSERT(json_get_int(problem(), "degree") > 1);
+	acknowledge();
+	CU_ASSERT(lun_gives("full", "critical", "ok"));
+	CU_ASSERT(lun_gives("no_space", "critical", "critical"));
+	CU_ASSERT(lun_gives("nearly_full", "warning", "warning"));
+	end();
+}
+
 static void test_restart(void)
 {
 	begin();
@@ -121,5 +160,5 @@ static void test_names_stay_text(void)
 	json_decref(command);
 }
 
-UNIT_MAIN("problems", UNIT(test_worse), UNIT(test_restart), UNIT(test_outdated_status),
-	  UNIT(test_first_backup), UNIT(test_names_stay_text))
+UNIT_MAIN("problems", UNIT(test_worse), UNIT(test_stages), UNIT(test_restart),
+	  UNIT(test_outdated_status), UNIT(test_first_backup), UNIT(test_names_stay_text))
