@@ -53,6 +53,7 @@ null), *problems* (a list of reasons why it could not take over), and the texts 
   opaque *key*, and *since*. A restart or upgrade resets *since* unless it is acknowledged.
 - *stores*: *type* ("file_system" or "pool"), *name*, *size*, *used*, *free*, the number of *luns*,
   and the sum of their sizes, *promised*. A pool's space is read every 5 minutes; null if not known.
+- *store_warnings*: degraded md arrays; they are also in *problems*.
 - *troubles*: LUNs that need attention. Each has *target*, *lun*, *name*, *type*, *state*,
   *state_text*, *advice*, *why*, *served*, *repair*, *degree* and *severity* (as *level*).
 - *hosts*: *warnings* (they are also in *problems*), and *list*, with *host* (or null), *initiator*

@@ -241,8 +241,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 *can-stop*
 	Tells whether this server can be turned off without taking a LUN from a connected host, and
 	changes nothing. The exit status is 0 for yes, and 1 for no or if the answer is unknown.
-	Besides the conditions in _docs/operate.md_, a deleted disk, or a deleted or hidden *state_dir*,
-	means no until it is acknowledged, because only the running daemon still has those files.
+	Besides the conditions in _docs/operate.md_, a configuration that cannot start means no. So does,
+	until it is acknowledged, a disk or *state_dir* that the next start would not find or open.
 
 ## Targets, hosts and portals
 
