@@ -102,6 +102,18 @@ class Problems(CommandTest):
         (self.dir / "disk.img").write_bytes(b"\1" * (1 << 20))
         self.repair("lun_shrunk")
 
+    def test_repair_of_a_snapshot(self):
+        self.text("lun", "set", "disk", f"snapshots.before=test -e {self.dir}/works")
+        self.holdfast("snapshot", "create", "disk", "first")
+        (self.dir / "works").touch()
+        self.repair("snapshot_failed")
+
+    def test_repair_of_a_witness(self):
+        self.text("lun", "add", "kvm", "quorum", f"path={self.dir}/quorum.img", "size=1M", "type=witness")
+        self.text("lun", "remove", "--force", "other")
+        self.text("lun", "remove", "--force", "disk")
+        self.repair("witness_no_lane")
+
     def test_repairs_of_backups(self):
         (self.dir / "backups").mkdir()
         self.text("backup", "add", "job", "luns=disk", f"to={self.dir}/backups", "manual=on")
