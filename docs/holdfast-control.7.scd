@@ -499,6 +499,10 @@ takes *force*, *dry_run*, *no_snapshot*, *salvage*, *rehearsal*, *new_device* an
 *problem list* returns *problems* as in *status*. *problem ack* and *problem unack* take *kind* and
 optionally *subject*, and return the matching ones.
 
+*history* takes *since* (seconds since 1970), and returns *events*, oldest first. Each has *time*, *event*
+(begin, worse, end, incident, start, upgrade, stop, config, job, witness or gap) and *text*; and *kind*,
+*subject*, *level* and *advice*, which may be null.
+
 *notify test* takes no arguments, and lists the channels in *sent*. *initiator forget* can be limited to
 the numbers in *luns*. It returns *target*, *initiator*, *dry_run*, the freed *luns* and their *count*.
 

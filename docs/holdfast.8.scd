@@ -217,6 +217,12 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 *problem unack* _KIND_ [_SUBJECT_]
 	Ends the acknowledgement.
 
+*history* [*--since* _TIME_]
+	Lists the events of the last 24 hours, or since _TIME_ (as for *witness log*): problems, incidents,
+	starts and stops, configuration changes, owners of witness LUNs, and jobs other than successful
+	snapshots. Problems are checked every 30 s, or every 5 s with notifications. The last 10,000 to
+	20,000 records are kept. Each gateway has its own.
+
 *notify test*
 	Has the daemon send a test message on each configured channel, and a heartbeat.
 

@@ -16,10 +16,12 @@
 #include "backends/backing.h"
 #include "target/backup/backup.h"
 #include "target/bad_config.h"
+#include "target/base/event.h"
 #include "target/base/job.h"
 #include "target/config/applied.h"
 #include "target/config/config.h"
 #include "target/control/control.h"
+#include "target/health/timeline.h"
 #include "target/io/runtime.h"
 #include "target/io/volume.h"
 #include "target/io/workers.h"
@@ -323,6 +325,7 @@ static int serve(struct config *cfg)
 	err = daemon_build(&daemon_state, cfg);
 	huge_buf_postpone(true); /* until resume_end(), so that no LUN opens late for it */
 	if (!err) {
+		timeline_start(cfg, daemon_state.state_dir, handover);
 		if (handover)
 			resume_state();
 		openers_init();
@@ -356,6 +359,7 @@ static int serve(struct config *cfg)
 	wait_for_signal(&set);
 	stop_guard();
 	notify("STOPPING=1");
+	event_report(EVENT("stop", "daemon", ""), "the daemon was asked to stop");
 	snapshot_schedule_stop();
 	gateways_leave();
 	web_stop();
@@ -370,6 +374,7 @@ static int serve(struct config *cfg)
 		stop_now(bad + openers_closing());
 	if (daemon_cfg()->failover)
 		applied_stopped(daemon_cfg());
+	timeline_close();
 	presence_stop();
 	/* The reactors idle by now; stores may still ring them while they are closed. */
 	tear_down();

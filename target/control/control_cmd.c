@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "target/control/control_job.h"
@@ -9,6 +10,7 @@
 #include "target/control/control_send.h"
 #include "target/health/notifier.h"
 #include "target/control/query_times.h"
+#include "target/health/timeline.h"
 #include "target/live/config_watch.h"
 #include "target/control/query_paths.h"
 #include "target/log/log.h"
@@ -39,7 +41,10 @@ void control_look(void)
 
 	visit_begin(&visit);
 	if (daemon_cfg()) {
-		json_decref(query_status_json(0));
+		json_t *status = query_status_json(0);
+
+		timeline_observe(status);
+		json_decref(status);
 		query_log_paths();
 	}
 	visit_end(&visit);
@@ -67,6 +72,22 @@ static json_t *cmd_problem_list(struct control_request *rq)
 	result = json_pack("{s:O}", "problems", json_object_get(status, "problems"));
 	json_decref(status);
 	return control_answer(result);
+}
+
+static json_t *cmd_history(struct control_request *rq)
+{
+	const json_int_t since = control_number(rq, "since") ?: time(NULL) - 86400;
+	json_t *events = json_array();
+	int err;
+
+	visit_end(rq->visit); /* no LU must wait for a state_dir that hangs */
+	err = timeline_read(since > 0 ? (uint64_t)since : 0, events);
+	visit_begin(rq->visit);
+	if (!err)
+		return control_answer(json_pack("{s:o}", "events", events));
+	json_decref(events);
+	return control_error("failed", "check state_dir", "the history cannot be read: %s",
+			     strerror(-err));
 }
 
 static json_t *cmd_top(struct control_request *rq)
@@ -125,6 +146,8 @@ static const struct control_cmd cmds[] = {
 	  control_problem_ack },
 	{ "problem unack", ARGS(TEXT("kind", REQUIRED), TEXT("subject")), WAITS_STATE,
 	  control_problem_unack },
+	{ "history", ARGS(NUMBER("since", .expected = "seconds since 1970, 1 or more")),
+	  WAITS_STATE, cmd_history },
 	{ "notify test", NULL, WAITS_DISKS, cmd_notify_test },
 	{ "target list", NULL, WAITS_NOT, control_target_list },
 	{ "target show", ARGS(TEXT("target")), WAITS_NOT, control_target_show },

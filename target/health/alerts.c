@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Besides "level" and "text", a known problem has: "present", whether the last update had it;
- * "since", when that changed; "active"; "doublings" of ALERT_CLEAR_S; "acknowledged"; and "repair".
+ * Besides "level", "degree" and "text", a known problem has: "present", whether the last update had
+ * it; "since", when that changed; "active"; "doublings" of ALERT_CLEAR_S; "trend", how the last
+ * update compared with it, and "trend_since"; "acknowledged"; "advice"; and "repair".
  */
 #include "target/health/alerts.h"
 
 #include <stdio.h>
+#include <string.h>
+#include <time.h>
 
 #include "target/base/json.h"
 
@@ -19,9 +22,40 @@ static int64_t number(const json_t *alert, const char *member)
 	return json_integer_value(json_object_get(alert, member));
 }
 
+/* Versions up to 0.5.0 stored no degree. */
 static json_t *problem_copy(const json_t *p)
 {
-	return json_pack("{s:i, s:s}", "level", (int)health_level(p), "text", health_text(p));
+	return json_pack("{s:i, s:o*, s:s}", "level", (int)health_level(p), "degree",
+			 json_copy(json_object_get(p, "degree")), "text", health_text(p));
+}
+
+static const char *id_of(const char *key)
+{
+	return strchr(key, '/') ?: key;
+}
+
+int alerts_compare(const json_t *a, const json_t *b)
+{
+	if (health_level(a) != health_level(b))
+		return health_level(a) > health_level(b) ? 1 : -1;
+	if (!json_object_get(a, "degree") || !json_object_get(b, "degree"))
+		return 0;
+	return (number(a, "degree") > number(b, "degree")) -
+	       (number(a, "degree") < number(b, "degree"));
+}
+
+json_t *alerts_by_id(const json_t *problems)
+{
+	json_t *all = json_object(), *p;
+	size_t i;
+
+	json_array_foreach(problems, i, p) {
+		const char *id = id_of(json_get_text(p, "key"));
+
+		if (alerts_compare(p, json_object_get(all, id)) >= 0)
+			json_object_set(all, id, p);
+	}
+	return all;
 }
 
 static json_t *find_or_add(struct alerts *a, const char *key, const json_t *problem, int64_t now)
@@ -60,37 +94,81 @@ static bool advance(json_t *alert, bool present, bool delivered, int64_t now)
 	return true;
 }
 
+/* Another level or degree has to last as long as a beginning or an end. */
+static void follow(json_t *alert, const json_t *p, int64_t now)
+{
+	const int trend = flag(alert, "active") ? alerts_compare(p, alert) : 0;
+	const int64_t doublings = number(alert, "doublings");
+	const int64_t delay = trend > 0 ? ALERT_RAISE_S : (int64_t)ALERT_CLEAR_S << doublings;
+
+	if (trend != number(alert, "trend") || !flag(alert, "present")) {
+		json_object_set_new(alert, "trend", json_integer(trend));
+		json_put_int(alert, "trend_since", (uint64_t)now);
+	}
+	if (trend && now - number(alert, "trend_since") < delay)
+		return;
+	if (trend < 0 && doublings < ALERT_DOUBLINGS)
+		json_put_int(alert, "doublings", (uint64_t)doublings + 1);
+	json_object_update_new(alert, problem_copy(p));
+	json_put_string(alert, "advice", json_get_text(p, "advice"));
+	json_put_string(alert, "repair", json_get_text(p, "repair"));
+}
+
+/* In the order of a message. */
+enum change { NEW, WORSE, IMPROVED, RESOLVED, ACKNOWLEDGED, UNCHANGED, UNREPORTED };
+
+static enum change change_of(const json_t *alert, const json_t *delivered)
+{
+	if (!delivered)
+		return flag(alert, "active") ? NEW : UNREPORTED;
+	if (!flag(alert, "active"))
+		return health_acknowledged(alert) ? ACKNOWLEDGED : RESOLVED;
+	if (alerts_compare(alert, delivered) > 0)
+		return WORSE;
+	return health_level(alert) < health_level(delivered) ? IMPROVED : UNCHANGED;
+}
+
 bool alerts_update(struct alerts *a, json_t *problems, int64_t now)
 {
-	json_t *present = json_object(), *p;
+	json_t *present = alerts_by_id(problems), *p;
 	const char *key;
 	bool due = false;
 	void *next;
-	size_t i;
 
-	json_array_foreach(problems, i, p) {
-		json_t *alert;
+	json_object_foreach_safe(present, next, key, p) {
+		json_t *alert = find_or_add(a, key, p, now);
 
-		key = json_string_value(json_object_get(p, "key"));
-		alert = find_or_add(a, key, p, now);
-		json_put_string(alert, "text", health_text(p));
-		json_put_string(alert, "repair", json_get_text(p, "repair"));
+		/* It got worse before the acknowledgement was reported. */
+		if (health_acknowledged(alert) && json_object_get(a->delivered, key))
+			json_put_bool(alert, "active", true);
+		follow(alert, p, now);
 		json_put_bool(alert, "acknowledged", health_acknowledged(p));
-		if (health_acknowledged(p))
+		if (health_acknowledged(p)) {
 			json_put_bool(alert, "active", false);
-		else
-			json_put_bool(present, key, true);
+			json_object_del(present, key);
+		}
 	}
 	json_object_foreach_safe(a->known, next, key, p) {
-		const bool delivered = json_object_get(a->delivered, key);
+		json_t *delivered = json_object_get(a->delivered, key);
 
-		if (advance(p, flag(present, key), delivered, now))
-			due |= flag(p, "active") != delivered;
-		else
+		if (!advance(p, json_object_get(present, key), delivered, now))
 			json_object_del(a->known, key);
+		else if (change_of(p, delivered) < UNCHANGED)
+			due = true;
+		else if (delivered) /* a lower degree needs no message, but the next rise does */
+			json_object_update_new(delivered, problem_copy(p));
 	}
 	json_decref(present);
 	return due;
+}
+
+/* Under a key with the level, as earlier versions expect it in the file. */
+static void put_stored(json_t *all, const char *id, const json_t *p)
+{
+	json_t *key = json_sprintf("%s%s", *id == '/' ? health_name(health_level(p)) : "", id);
+
+	json_object_set_new(all, json_string_value(key), problem_copy(p));
+	json_decref(key);
 }
 
 json_t *alerts_active(const struct alerts *a)
@@ -100,7 +178,7 @@ json_t *alerts_active(const struct alerts *a)
 
 	json_object_foreach(a->known, key, p)
 		if (flag(p, "active"))
-			json_object_set_new(active, key, problem_copy(p));
+			put_stored(active, key, p);
 	return active;
 }
 
@@ -110,9 +188,35 @@ void alerts_delivered(struct alerts *a, json_t *active, int64_t now)
 	json_t *p;
 
 	json_decref(a->delivered);
-	a->delivered = active;
-	json_object_foreach(active, key, p)
-		json_put_bool(find_or_add(a, key, p, now), "active", true);
+	a->delivered = json_object();
+	json_object_foreach(active, key, p) {
+		json_object_set(a->delivered, id_of(key), p);
+		json_put_bool(find_or_add(a, id_of(key), p, now), "active", true);
+	}
+	json_decref(active);
+}
+
+json_t *alerts_save(const struct alerts *a)
+{
+	json_t *delivered = json_object(), *unsent = json_object(), *p;
+	const char *key;
+
+	json_object_foreach(a->delivered, key, p)
+		put_stored(delivered, key, p);
+	json_object_foreach(a->known, key, p)
+		if (change_of(p, json_object_get(a->delivered, key)) == NEW)
+			put_stored(unsent, key, p);
+	return json_pack("{s:i, s:o, s:o}", "version", 1, "problems", delivered, "unsent", unsent);
+}
+
+void alerts_restore(struct alerts *a, const json_t *document, int64_t now)
+{
+	const char *key;
+	json_t *p;
+
+	alerts_delivered(a, json_deep_copy(json_object_get(document, "problems")), now);
+	json_object_foreach(json_object_get(document, "unsent"), key, p)
+		json_put_bool(find_or_add(a, id_of(key), p, now), "active", true);
 }
 
 void alerts_reset(struct alerts *a)
@@ -122,34 +226,69 @@ void alerts_reset(struct alerts *a)
 	*a = (struct alerts){ 0 };
 }
 
-/* Lists the problems in this state. Returns the worst, or NULL. */
-static const json_t *put_section(FILE *f, const struct alerts *a, const char *title, bool active,
-				 bool delivered, bool acknowledged)
+static const struct {
+	const char *title, *prefix; /* of its section, and in the summary */
+} changes[] = {
+	[NEW] = { "New", "" },
+	[WORSE] = { "Worse", "worse: " },
+	[IMPROVED] = { "Improved", "improved: " },
+	[RESOLVED] = { "Resolved", "resolved: " },
+	[ACKNOWLEDGED] = { "Acknowledged", "acknowledged: " },
+	[UNCHANGED] = { "Unchanged", "" },
+};
+
+static void put_member(FILE *f, const json_t *p, const char *member)
+{
+	if (*json_get_text(p, member))
+		(void)fprintf(f, "  %s: %s\n", member, json_get_text(p, member));
+}
+
+/* Lists the problems with this change. Returns the worst, or NULL. */
+static const json_t *put_section(FILE *f, const struct alerts *a, enum change change)
 {
 	json_t *worst = NULL, *p;
 	const char *key;
 
 	json_object_foreach(a->known, key, p) {
-		if (flag(p, "active") != active ||
-		    !json_object_get(a->delivered, key) == delivered ||
-		    health_acknowledged(p) != acknowledged)
+		const bool active = flag(p, "active");
+
+		if (change_of(p, json_object_get(a->delivered, key)) != change)
 			continue;
 		if (!worst)
-			(void)fprintf(f, "\n%s:\n", title);
+			(void)fprintf(f, "\n%s:\n", changes[change].title);
 		(void)fprintf(f, "%s: %s%s\n", health_name(health_level(p)), health_text(p),
 			      active && !flag(p, "present") ? " (absent at the last check)" : "");
-		if (active && *json_get_text(p, "repair"))
-			(void)fprintf(f, "  repair: %s\n", json_get_text(p, "repair"));
+		if (active) {
+			put_member(f, p, "advice");
+			put_member(f, p, "repair");
+		}
 		if (health_level(p) > health_level(worst))
 			worst = p;
 	}
 	return worst;
 }
 
+/* Raises the message's level to that of the active problems. */
+static void summarize(const struct alerts *a, const char *host, const char *prefix,
+		      const json_t *subject, struct alert_message *m)
+{
+	const char *key;
+	json_t *p;
+
+	json_object_foreach(a->known, key, p)
+		if (flag(p, "active") && health_level(p) > m->level)
+			m->level = health_level(p);
+	(void)snprintf(m->summary, sizeof(m->summary), "Holdfast %s on %s: %s%s",
+		       health_name(m->level), host, prefix, health_text(subject));
+	for (char *c = m->summary; *c; c++)
+		if (*c < ' ' || *c > '~')
+			*c = '?';
+}
+
 void alerts_message(const struct alerts *a, const char *host, struct alert_message *m)
 {
-	const json_t *raised, *resolved, *acknowledged, *unchanged, *subject;
-	const char *change = "";
+	const json_t *subject = NULL;
+	const char *prefix = "";
 	size_t len;
 	FILE *f;
 
@@ -159,20 +298,44 @@ void alerts_message(const struct alerts *a, const char *host, struct alert_messa
 		return;
 	(void)fprintf(f, "The health of Holdfast on %s has changed. See 'holdfast status'.\n",
 		      host);
-	raised = put_section(f, a, "New", true, false, false);
-	resolved = put_section(f, a, "Resolved", false, true, false);
-	acknowledged = put_section(f, a, "Acknowledged", false, true, true);
-	unchanged = put_section(f, a, "Unchanged", true, true, false);
+	for (enum change change = NEW; change <= UNCHANGED; change++) {
+		const json_t *worst = put_section(f, a, change);
+
+		if ((!subject || change == WORSE) && health_level(worst) > health_level(subject)) {
+			subject = worst;
+			prefix = changes[change].prefix;
+		}
+	}
 	(void)fclose(f);
-	m->level =
-		health_level(health_level(raised) > health_level(unchanged) ? raised : unchanged);
-	subject = raised ?: resolved;
-	subject = subject ?: acknowledged;
-	if (subject && !raised)
-		change = resolved ? "resolved: " : "acknowledged: ";
-	(void)snprintf(m->summary, sizeof(m->summary), "Holdfast %s on %s: %s%s",
-		       health_name(m->level), host, change, health_text(subject ?: unchanged));
-	for (char *c = m->summary; *c; c++)
-		if (*c < ' ' || *c > '~')
-			*c = '?';
+	summarize(a, host, prefix, subject, m);
+}
+
+void alerts_incident_message(const struct alerts *a, const json_t *incidents, const char *host,
+			     struct alert_message *m)
+{
+	const json_t *incident;
+	size_t len, i;
+	FILE *f;
+
+	*m = (struct alert_message){ .level = HEALTH_WARNING };
+	f = open_memstream(&m->body, &len);
+	if (!f)
+		return;
+	(void)fprintf(f, "Holdfast on %s had an incident. See 'holdfast history'.\n\nIncidents:\n",
+		      host);
+	json_array_foreach(incidents, i, incident) {
+		const time_t at = number(incident, "at");
+		char when[32] = "";
+		struct tm tm;
+
+		if (gmtime_r(&at, &tm))
+			(void)strftime(when, sizeof(when), "%F %T UTC", &tm);
+		(void)fprintf(f, "%s: %s\n", when, health_text(incident));
+		if (number(incident, "count") > 1)
+			(void)fprintf(f, "  the last of %lld such incidents\n",
+				      (long long)number(incident, "count"));
+		put_member(f, incident, "advice");
+	}
+	(void)fclose(f);
+	summarize(a, host, "incident: ", json_array_get(incidents, 0), m);
 }

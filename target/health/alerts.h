@@ -6,7 +6,8 @@
  * A problem becomes active when it has lasted ALERT_RAISE_S. It stays active until it has been
  * delivered, and absent for ALERT_CLEAR_S. That time doubles, up to ALERT_DOUBLINGS times, whenever
  * the problem returns within ALERT_FORGET_S. A message is due while the active problems differ from
- * the delivered ones. An acknowledged problem is never active.
+ * the delivered ones. An acknowledged problem is never active. A problem is identified by its ID,
+ * the key from its first '/', so it stays the same problem at another level.
  */
 #ifndef TARGET_HEALTH_ALERTS_H
 #define TARGET_HEALTH_ALERTS_H
@@ -24,10 +25,10 @@ enum {
 	ALERT_SUMMARY_MAX = 240,
 };
 
-/* Both are objects with a problem for each key. */
+/* Both are objects with a problem for each ID. */
 struct alerts {
 	json_t *known;	   /* with the members of alerts.c */
-	json_t *delivered; /* alerts_active() of the last message that has arrived; or NULL */
+	json_t *delivered; /* those of the last message that has arrived; or NULL */
 };
 
 struct alert_message {
@@ -40,9 +41,21 @@ struct alert_message {
 bool alerts_update(struct alerts *a, json_t *problems, int64_t now);
 /* A new object, which shares nothing with a. */
 json_t *alerts_active(const struct alerts *a);
-/* Takes over a result of alerts_active(), also one of an earlier daemon. */
+/* Takes over a result of alerts_active(). */
 void alerts_delivered(struct alerts *a, json_t *active, int64_t now);
 void alerts_message(const struct alerts *a, const char *host, struct alert_message *m);
+/* For a result of incidents_due(). */
+void alerts_incident_message(const struct alerts *a, const json_t *incidents, const char *host,
+			     struct alert_message *m);
 void alerts_reset(struct alerts *a);
+
+/* The document of notifier.h, which shares nothing with a. NULL: memory is out. */
+json_t *alerts_save(const struct alerts *a);
+void alerts_restore(struct alerts *a, const json_t *document, int64_t now);
+
+/* By level, then by degree: 1 if a is worse, -1 if b is, else 0. NULL is no problem. */
+int alerts_compare(const json_t *a, const json_t *b);
+/* A new object with the worst of these problems for each ID. */
+json_t *alerts_by_id(const json_t *problems);
 
 #endif

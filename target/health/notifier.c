@@ -6,13 +6,16 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "target/base/job.h"
 #include "target/base/json.h"
 #include "target/health/alerts.h"
 #include "target/health/notify_heartbeat.h"
+#include "target/health/incidents.h"
 #include "target/health/notify_send.h"
+#include "target/health/timeline.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
 #include "target/manage/daemon_state.h"
@@ -32,7 +35,8 @@ struct delivery {
 	char host[HOST_NAME_MAX + 1];
 	const char *state;
 	struct alert_message message;
-	json_t *active; /* the problems in the message; the control thread's */
+	json_t *active;	   /* the problems in the message; the control thread's */
+	json_t *incidents; /* or those, in place of problems */
 	int err;
 	struct snapshot_error error;
 };
@@ -51,7 +55,8 @@ static struct notifier {
 	struct delivery *delivery; /* or NULL */
 	struct file_job *file;	   /* or NULL */
 	bool unsaved;
-	int64_t not_before;		 /* 0: there was no poll with this channel yet */
+	int64_t not_before; /* 0: there was no poll with this channel yet */
+	int64_t incidents_not_before;
 	char failure[SNAPSHOT_TEXT_MAX]; /* other threads read it, with failure_lock */
 } notifiers[NOTIFY_CHANNELS] = { { NOTIFY_COMMAND, "notified.json" },
 				 { NOTIFY_MAIL, "notified-mail.json" },
@@ -116,8 +121,7 @@ static void file_start(struct notifier *n, void (*run)(struct job *j))
 	f->job = (struct job){ JOB_NOTIFY, run, file_free };
 	(void)snprintf(f->path, sizeof(f->path), "%s/%s", daemon_state.state_dir, n->file_name);
 	if (run == file_store)
-		f->document = json_pack("{s:i, s:o?}", "version", 1, "problems",
-					json_deep_copy(n->alerts.delivered));
+		f->document = alerts_save(&n->alerts);
 	n->file = f;
 	n->unsaved = job_start(&f->job) && run == file_store;
 }
@@ -128,9 +132,7 @@ static void file_poll(struct notifier *n, int64_t now)
 
 	if (f && job_wait(&f->job, 0)) {
 		if (f->job.run == file_load && !n->alerts.delivered && f->document)
-			alerts_delivered(&n->alerts,
-					 json_deep_copy(json_object_get(f->document, "problems")),
-					 now);
+			alerts_restore(&n->alerts, f->document, now);
 		job_put(&f->job);
 		n->file = NULL;
 	}
@@ -153,6 +155,7 @@ static void delivery_free(struct job *j)
 	struct delivery *d = (struct delivery *)j;
 
 	json_decref(d->active);
+	json_decref(d->incidents);
 	free(d->message.body);
 	config_free(d->cfg);
 	free(d);
@@ -160,7 +163,7 @@ static void delivery_free(struct job *j)
 
 /* alerts NULL: a test message. Returns NULL if memory is out. */
 static struct delivery *delivery_start(const struct config *cfg, enum notify_channel channel,
-				       const struct alerts *alerts)
+				       const struct alerts *alerts, const json_t *incidents)
 {
 	struct delivery *d = calloc(1, sizeof(*d));
 
@@ -170,7 +173,12 @@ static struct delivery *delivery_start(const struct config *cfg, enum notify_cha
 	d->job = (struct job){ JOB_NOTIFY, delivery_run, delivery_free };
 	d->cfg = config_share(cfg);
 	d->channel = channel;
-	if (alerts) {
+	if (incidents) {
+		d->incidents = json_deep_copy(incidents);
+		if (d->incidents)
+			alerts_incident_message(alerts, incidents, d->host, &d->message);
+		d->state = health_name(d->message.level);
+	} else if (alerts) {
 		alerts_message(alerts, d->host, &d->message);
 		d->active = alerts_active(alerts);
 		d->state = health_name(d->message.level);
@@ -199,12 +207,18 @@ static void delivery_poll(struct notifier *n, int64_t now, unsigned wait_ms)
 	} else {
 		log_info("event=notify state=%s channel=%s msg=%s", d->state,
 			 notify_channel_names[n->channel], LOG_Q(d->message.summary));
-		alerts_delivered(&n->alerts, d->active, now);
+		if (d->active)
+			alerts_delivered(&n->alerts, d->active, now);
 		d->active = NULL;
-		n->unsaved = true;
+		timeline_notified(n->channel, d->incidents);
 	}
 	failure_set(n, d->err ? d->error.text : "");
-	n->not_before = now + PAUSE_S;
+	if (d->incidents) {
+		n->incidents_not_before = now + PAUSE_S;
+	} else {
+		n->not_before = now + PAUSE_S;
+		n->unsaved = true;
+	}
 	n->delivery = NULL;
 	job_put(&d->job);
 }
@@ -218,7 +232,7 @@ json_t *notifier_test(const struct config *cfg, void (*alive)(void), struct snap
 	for (unsigned i = 0; i < NOTIFY_CHANNELS; i++) {
 		if (!notify_is_configured(cfg, i))
 			continue;
-		all[i] = delivery_start(cfg, i, NULL);
+		all[i] = delivery_start(cfg, i, NULL, NULL);
 		if (!all[i])
 			snapshot_fail(e, -ENOMEM, "internal", NULL, "out of memory");
 	}
@@ -247,21 +261,42 @@ static unsigned second_ms(void)
 	return getenv("HOLDFAST_NOTIFY_FAST") ? 10 : 1000;
 }
 
+/* Returns whether a message is due. */
+static bool update_alerts(struct notifier *n, json_t *status, int64_t now)
+{
+	json_t *problems = json_copy(json_object_get(status, "problems"));
+	bool due;
+
+	/* A message that arrives would be wrong about its own channel's failure. */
+	for (size_t i = json_array_size(problems); *n->failure && i--;)
+		if (!strcmp(json_get_text(json_array_get(problems, i), "kind"), "notify"))
+			json_array_remove(problems, i);
+	due = problems && alerts_update(&n->alerts, problems, now);
+	json_decref(problems);
+	return due;
+}
+
 static void check_health(struct notifier *n, const struct config *cfg, json_t *status, int64_t now)
 {
-	json_t *problems = json_object_get(status, "problems");
+	json_t *incidents;
+	bool due;
 
 	if (!n->not_before) {
 		n->not_before = now + PAUSE_S;
 		file_start(n, file_load);
 	}
-	/* A message that arrives would be wrong about the command's failure. */
-	for (size_t i = json_array_size(problems); i--;)
-		if (!strcmp(json_get_text(json_array_get(problems, i), "kind"), "notify"))
-			json_array_remove(problems, i);
-	if (problems && (alerts_update(&n->alerts, problems, now) || *n->failure) && !n->delivery &&
-	    now >= n->not_before)
-		n->delivery = delivery_start(cfg, n->channel, &n->alerts);
+	/* In a crash loop, the pause after the start would never end. */
+	if (now == ALERT_RAISE_S + POLL_S && timeline_crashed())
+		n->not_before = now;
+	due = update_alerts(n, status, now);
+	if (n->delivery)
+		return;
+	incidents = incidents_due(n->channel, time(NULL));
+	if (incidents && now >= n->incidents_not_before)
+		n->delivery = delivery_start(cfg, n->channel, &n->alerts, incidents);
+	else if ((due || (*n->failure && !incidents)) && now >= n->not_before)
+		n->delivery = delivery_start(cfg, n->channel, &n->alerts, NULL);
+	json_decref(incidents);
 }
 
 unsigned notifier_poll(json_t *(*status)(uint64_t uptime_ms))
@@ -275,11 +310,12 @@ unsigned notifier_poll(json_t *(*status)(uint64_t uptime_ms))
 	visit_begin(&visit);
 	cfg = daemon_cfg();
 	notify_heartbeat_poll(cfg, now);
+	incidents_configure(cfg);
 	for (struct notifier *n = notifiers; n < notifiers + NOTIFY_CHANNELS; n++) {
 		delivery_poll(n, now, 0);
 		file_poll(n, now);
 		if (!cfg || !notify_is_configured(cfg, n->channel)) {
-			n->unsaved |= n->alerts.delivered != NULL;
+			n->unsaved |= n->alerts.delivered || *n->failure;
 			alerts_reset(&n->alerts);
 			failure_set(n, "");
 		} else if (!atomic_load(&stopped)) {
@@ -287,6 +323,7 @@ unsigned notifier_poll(json_t *(*status)(uint64_t uptime_ms))
 			check_health(n, cfg, current, now);
 		}
 	}
+	timeline_observe(current);
 	json_decref(current);
 	visit_end(&visit);
 	return POLL_S * second_ms();

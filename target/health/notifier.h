@@ -3,10 +3,12 @@
  * Sends notifications when the health state changes (alerts.h). The control thread polls the
  * status. A message and the file below have separate jobs, so a hung state_dir delays no message.
  * Each channel (notify_send.h) has its own state, so one that fails does not affect the others.
+ * Incidents (incidents.h) have their own messages, which do not wait after a start.
  *
  * notified.json in state_dir has the delivered problems, so that the next daemon does not repeat
  * them, and reports their end. Version 1: {"version": 1, "problems": {KEY: {"level": 1 or 2,
- * "text": TEXT}, ...}}. An unreadable file counts as empty. That file is the command's;
+ * "degree": N, "text": TEXT}, ...}, "unsent": {the same for new ones whose message has failed}}.
+ * "degree" and "unsent" may be absent. An unreadable file counts as empty. That file is the command's;
  * notified-mail.json and notified-webhook.json have the same format.
  */
 #ifndef TARGET_HEALTH_NOTIFIER_H

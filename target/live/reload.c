@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "backends/trouble.h"
+#include "target/base/event.h"
 #include "target/base/json.h"
 #include "target/cluster/cluster.h"
 #include "target/config/applied.h"
@@ -199,6 +200,17 @@ static json_t *result_new(const struct reload *r, const struct plan *p, const ch
 	return o;
 }
 
+static void report_change(const json_t *change)
+{
+	const char *what = json_get_text(change, "what"), *name = json_get_text(change, "name");
+	const json_t *keys = json_object_get(change, "keys");
+	char *list = json_array_size(keys) ? json_dumps(keys, 0) : NULL;
+
+	event_report(EVENT("config", what, name), "%s%s%s: %s%s%s", what, *name ? " " : "", name,
+		     json_get_text(change, "action"), list ? " " : "", list ?: "");
+	free(list);
+}
+
 static void log_changes(const struct plan *p, const char *file, json_t *effects)
 {
 	bool restart = false; /* an upgrade refuses the whole file for one such key */
@@ -212,6 +224,8 @@ static void log_changes(const struct plan *p, const char *file, json_t *effects)
 			 json_string_value(json_object_get(c, "what")),
 			 LOG_Q(json_string_value(json_object_get(c, "name"))),
 			 json_string_value(json_object_get(c, "action")));
+	json_array_foreach(p->changes, i, c)
+		report_change(c);
 	json_array_foreach(effects, i, c)
 		log_info("event=host_effect effect=%s msg=%s",
 			 json_string_value(json_object_get(c, "effect")),

@@ -6,6 +6,7 @@
 
 #include "backends/trouble.h"
 #include "scsi/medium.h"
+#include "target/base/event.h"
 #include "target/log/log.h"
 #include "target/lu/unflushed_home.h"
 #include "target/base/mutate.h"
@@ -230,6 +231,12 @@ void unflushed_open(struct lu *lu, const char *state_dir)
 		log_warn("event=writers_unread lun=%s err=%d msg=\"who wrote last cannot be read: "
 			 "after a loss of power nobody is told of lost writes\"",
 			 lu->id.name, -err);
+	if (lost)
+		event_report(EVENT("incident", "lost_writes", lu->id.name,
+				   "check the file systems of hosts that did not restart"),
+			     "%s: unflushed writes may be lost, so the next flush from each "
+			     "affected host fails once",
+			     lu->id.name);
 	/* A killed daemon may have left names. */
 	unflushed_start(u, u->list.n > writers_lost(&u->list));
 }

@@ -8,10 +8,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <urcu/list.h>
 
 #include "scsi/nexus.h"
 #include "target/base/deadline.h"
+#include "target/base/event.h"
 #include "target/io/workers.h"
 #include "target/log/log.h"
 #include "target/observe/path_json.h"
@@ -23,12 +25,18 @@ enum {
 	WHY_MAX = 160,	  /* bytes */
 	/* Repeated refusals are stored at most this often, because anybody can cause them. */
 	REFUSAL_US = 60000000,
+	/* A path flaps if it breaks so often, each time within FLAP_MS of the last. */
+	FLAPS = 3,
+	FLAP_MS = 600000,
 };
 
 struct path_entry {
 	struct host_path path;
 	struct host *host;
 	struct path_entry *next;
+	bool broke; /* a session has ended without a logout since the last login */
+	unsigned flaps;
+	uint64_t flap_ms; /* reactor_now_ms() of the last one */
 	char address[ADDRESS_MAX], why[WHY_MAX], portal[];
 };
 
@@ -41,6 +49,8 @@ struct host {
 	bool kept; /* also without a session */
 	struct paths_lost lost;
 	uint64_t refusal_stored_us;
+	/* reactor_now_ms() when its last session was lost, or 0; and its silence until then. */
+	uint64_t cut_ms, silent_ms;
 	const char *initiator;
 	char target[];
 };
@@ -387,6 +397,44 @@ static struct path_entry *session_add(const struct path_key *key, bool resumes)
 	return e;
 }
 
+/* With the lock. Reports the faults that were too short to be notified as problems. */
+static void report_return(struct path_entry *e)
+{
+	const uint64_t least_ms = getenv("HOLDFAST_PATHS_FAST") ? 0 : PATH_LOSS_US / 1000;
+	struct host *h = e->host;
+	const uint64_t now = reactor_now_ms(), down_ms = now - h->cut_ms;
+
+	if (h->cut_ms && down_ms + h->silent_ms >= least_ms && down_ms < 2 * PATH_BOOT_US / 1000)
+		event_report(EVENT("incident", "host_outage", h->initiator,
+				   "check the host and its networks"),
+			     "%s had no path to %s on this server for %u s", h->initiator,
+			     h->target, (unsigned)((down_ms + h->silent_ms) / 1000));
+	h->cut_ms = 0;
+	if (!e->broke)
+		return;
+	e->broke = false;
+	e->flaps = now - e->flap_ms < FLAP_MS ? e->flaps + 1 : 1;
+	e->flap_ms = now;
+	/* Ever more rarely, so that it cannot fill the history. */
+	if (e->flaps % FLAPS == 0 && powerof2(e->flaps / FLAPS))
+		event_report(EVENT("incident", "path_flapping", h->initiator,
+				   "check the cable, the adapters and the switch of this path"),
+			     "the path of %s from %s to portal %s has broken %u times",
+			     h->initiator, e->address, e->portal, e->flaps);
+}
+
+/* With the lock. A host that ends its last session itself is shutting down. */
+static void note_last_end(struct host *h, enum path_end how, uint64_t silent_us)
+{
+	if (how == PATH_END_LOST) {
+		h->cut_ms = reactor_now_ms();
+		h->silent_ms = silent_us / 1000;
+		return;
+	}
+	for (struct path_entry *e = h->paths; e; e = e->next)
+		e->broke = false;
+}
+
 struct path_entry *path_begins(const struct path_key *key)
 {
 	struct path_entry *e;
@@ -400,6 +448,7 @@ struct path_entry *path_begins(const struct path_key *key)
 		lost->count -= lost->count != 0;
 		back = lost->logged && e->host->sessions > 1;
 		lost->logged &= !back;
+		report_return(e);
 	}
 	unlock_and_write();
 	if (back)
@@ -460,7 +509,9 @@ void path_ends(struct path_entry *e, enum path_end how, uint64_t silent_us)
 	} else {
 		e->path.seen_us = now_us();
 	}
+	e->broke |= how == PATH_END_LOST || (how == PATH_END_HANGUP && !e->path.sessions);
 	if (!--h->sessions) {
+		note_last_end(h, how, silent_us);
 		h->lost.count = 0;
 		idle_add(h);
 		if (!h->kept)

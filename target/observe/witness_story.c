@@ -2,13 +2,16 @@
 #include "target/observe/witness_story.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "target/base/deadline.h"
+#include "target/base/event.h"
 #include "target/log/log.h"
 #include "target/observe/witness.h"
 #include "target/observe/witness_json.h"
 #include "target/observe/witness_watch.h"
 #include "target/state/journal.h"
+#include "witness/doctor.h"
 #include "witness/health.h"
 
 enum {
@@ -47,6 +50,45 @@ static void entry_log(const struct witness_watch *x, const struct witness_entry 
 				   witness_entry_text(e, text, sizeof(text))));
 }
 
+/* Whether the last owner was preempted without having logged out. */
+static bool owner_has_failed(const struct witness_picture *p)
+{
+	const struct witness_change *c = &p->change[0];
+	const int from = *c->from ? witness_node_find(p, c->from) : -1;
+
+	if (from < 0 || !strcmp(c->from, c->by) ||
+	    (c->how != WITNESS_PREEMPT && c->how != WITNESS_PREEMPT_ABORT))
+		return false;
+	for (unsigned i = 0; i < WITNESS_PATHS; i++) {
+		const struct witness_path *path = &p->node[from].path[i];
+
+		if (path->used && (path->session || path->lost))
+			return true;
+	}
+	return false;
+}
+
+/* For the daemon's history, which has the warnings as problems. The picture includes e. */
+static void entry_report(const struct witness_watch *x, const struct witness_entry *e)
+{
+	const struct witness_picture *p = &x->w.picture;
+	const char *lun = x->lu->id.name;
+	char text[WITNESS_TEXT_MAX];
+
+	if ((e->kind != WITNESS_OWNED && e->kind != WITNESS_REMOVED) ||
+	    witness_doctor_isid(e->who.isid))
+		return;
+	event_report(EVENT("witness", witness_kind_name(e->kind), lun), "%s: %s", lun,
+		     witness_entry_text(e, text, sizeof(text)));
+	if (e->kind == WITNESS_OWNED && e->count && !p->owner.trial &&
+	    p->change[0].at.mono_ms == e->at.mono_ms && owner_has_failed(p))
+		event_report(
+			EVENT("incident", "quorum_takeover", lun,
+			      "check that host and its networks; see 'holdfast witness explain'"),
+			"%s: %s took the disk from %s, which had not released it", lun,
+			p->change[0].by, p->change[0].from);
+}
+
 static void append(struct witness_watch *x, json_t *o)
 {
 	char body[JOURNAL_BODY_MAX + 1];
@@ -74,6 +116,7 @@ static void emit(void *arg, const struct witness_entry *e)
 	}
 	x->tokens--;
 	entry_log(x, e);
+	entry_report(x, e);
 	append(x, witness_entry_json(e));
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/event.h"
 #include "target/base/json.h"
 #include "target/log/log.h"
 #include "target/snapshot/provider.h"
@@ -323,10 +324,26 @@ static int perform(struct snapshot_job *j, struct snapshot_error *e)
 	return err;
 }
 
+/* e: NULL if it has succeeded. Routine snapshots would push all else out of the history. */
+static void report_end(const struct snapshot_request *rq, const struct snapshot_error *e)
+{
+	const bool routine = !rq->task && rq->op != SNAPSHOT_ROLLBACK && rq->op != SNAPSHOT_CLONE;
+	char kind[64];
+
+	if (rq->dry_run || !rq->nsets || (routine && !e))
+		return;
+	snprintf(kind, sizeof(kind), "%s%s", rq->task ? "" : "snapshot ",
+		 rq->task ? rq->task->kind : ops[rq->op]);
+	event_report(EVENT("job", kind, rq->sets[0]->l->name), "%s of %s%s has %s%s", kind,
+		     rq->sets[0]->l->name, rq->nsets > 1 ? " and other LUNs" : "",
+		     e ? "failed: " : "succeeded", e ? e->text : "");
+}
+
 static int run(struct snapshot_job *j, struct snapshot_error *e)
 {
 	const int err = j->rq.task ? j->rq.task->run(j, e) : perform(j, e);
 
+	report_end(&j->rq, err ? e : NULL);
 	if (err)
 		snapshot_job_report(j, e);
 	for (unsigned i = 0; i < j->rq.nsets; i++)

@@ -233,6 +233,13 @@ static void lock_drop(void)
 	presence.lock_fd = -1;
 }
 
+static void (*on_locked)(const char *dir);
+
+void presence_on_locked(void (*fn)(const char *dir))
+{
+	on_locked = fn;
+}
+
 void presence_start(const char *dir)
 {
 	struct event e = { .start = true };
@@ -257,6 +264,8 @@ void presence_start(const char *dir)
 		known_load();
 	if (!presence.continues)
 		event_send(&e);
+	if (on_locked)
+		on_locked(dir);
 }
 
 void presence_stop(void)

@@ -26,6 +26,8 @@ struct presence;
  */
 void presence_start(const char *dir);
 void presence_stop(void);
+/* Before the start: has it call fn if this daemon gets the lock, for another journal in dir. */
+void presence_on_locked(void (*fn)(const char *dir));
 /* In place of the stop: gives the journal's lock to the next program (loop/inherit.h). */
 void presence_give(void);
 

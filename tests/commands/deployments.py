@@ -25,7 +25,7 @@ NO_STEP = {
 # A command, and what it prints. "!" in front: it fails with that text. STORE:NAME and PLACE stand for the deployment's keys.
 STEPS = [
     ("status", "ready"), ("top --once", "IOPS"), ("session list", ""), ("portal list", "net"), ("reload", ""), ("notify test", "!notify"),
-    ("problem list", ""), ("problem ack nosuch", "!no problem"), ("problem unack nosuch", "!no problem"),
+    ("history", ""), ("problem list", ""), ("problem ack nosuch", "!no problem"), ("problem unack nosuch", "!no problem"),
     ("config set limits.logins=99", "logins"), ("notify set mail_from=a@example.com", ""), ("config show", "a@example.com"),
     ("portal add --dry-run 127.0.0.99/8 group=99", "storage2"), ("portal set net networks=127.0.0.0/8", ""), ("portal remove net", "!only"),
     (f"host add c initiators={IQN}:c", ""), ("host set c iops=1000", ""), ("secret set c --generate", ""), ("host show c", "1000"),

@@ -47,6 +47,8 @@ __attribute__((constructor)) static void attach(void)
 	const char *file = getenv("HOLDFAST_FAULTS");
 	const int fd = file ? (int)syscall(SYS_openat, AT_FDCWD, file, O_RDWR | O_CLOEXEC) : -1;
 
+	if (!file) /* a command that the daemon runs */
+		return;
 	if (fd < 0)
 		abort();
 	control = mmap(NULL, sizeof(*control), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
@@ -124,6 +126,9 @@ static bool repeats_kill(bool reads)
 /* Returns whether the call is to fail. path: NULL if it concerns no file. */
 static bool inject_call(const char *function, const char *path, bool reads)
 {
+	/* The history is written in the background, also for earlier commands. */
+	if (path && strstr(path, "/events.") && control && !strstr(control->only, "events."))
+		return false;
 	if (!control || control->mode == OFF || !is_selected(function, path ?: "") ||
 	    (path && *path == '/' && strncmp(path, root, strlen(root)) != 0) || is_periodic() ||
 	    is_next_file(function, path ?: "") || repeats_kill(reads) ||

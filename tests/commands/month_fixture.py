@@ -109,6 +109,8 @@ class Month(ReferenceServer):
                 except BaseException as error:
                     error.add_note(f"on day {day}, in {event}")
                     raise
+        for past in self.answer(cmd="history", since=1).get("result", {"events": []})["events"]:  # 0.5.0 has no history
+            self.assertNotEqual(past["event"], "incident", past)
         counts = {name: combine(values) for (name, combine), values in self.notes.items()} | self.errors
         self.notes.clear()
         self.errors.clear()

@@ -157,6 +157,7 @@ class Alerts(Mocks, CommandTest):
         self.set_both(self, "gone@example.com,a@example.com")
         self.text("lun", "offline", "disk")
         soon(lambda: self.mails("New", "offline") and "HTTP status 302" in str(self.request(cmd="status")["notify"]))
+        soon(lambda: self.mails("New", "HTTP status 302"))
         self.text("lun", "online", "disk")
         soon(lambda: self.mails("Resolved", "offline"))
         self.assertEqual(len(self.mails("New", "offline")), 1)

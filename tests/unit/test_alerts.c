@@ -11,6 +11,8 @@ static struct alerts alerts;
 static struct alert_message last;
 static int64_t now;
 static bool undeliverable;
+static const char *severity = "warning";
+static int degree;
 
 /* The backup job has this warning, or none, for some time. Returns the number of messages. */
 static unsigned elapse(int64_t seconds, const char *warning)
@@ -18,7 +20,9 @@ static unsigned elapse(int64_t seconds, const char *warning)
 	json_t *status = json_pack(
 		"{s:s, s:i, s:{s:i}, s:{s:[o*]}}", "state", "ready", "sessions_max", 9, "luns",
 		"total", 1, "backups", "warnings",
-		warning ? json_pack("{s:s, s:s}", "name", "nightly", "text", warning) : NULL);
+		warning ? json_pack("{s:s, s:s, s:s, s:i, s:s}", "name", "nightly", "text", warning,
+				    "severity", severity, "degree", degree, "advice", "free space")
+			: NULL);
 	json_t *problems = health_problems(status);
 	unsigned messages = 0;
 
@@ -87,5 +91,25 @@ static void test_problem_ends_before_delivery(void)
 	CU_ASSERT_EQUAL(elapse(3600, NULL), 1);
 }
 
-UNIT_MAIN("alerts", UNIT(test_short_problem), UNIT(test_figures_and_details), UNIT(test_end),
-	  UNIT(test_flapping), UNIT(test_problem_ends_before_delivery))
+static void test_worse_is_never_resolved(void)
+{
+	alerts_reset(&alerts);
+	CU_ASSERT_EQUAL(elapse(600, "full"), 1);
+	CU_ASSERT(last.body && strstr(last.body, "\n  advice: free space\n"));
+	degree = 1;
+	CU_ASSERT_EQUAL(elapse(ALERT_RAISE_S, "full"), 0);
+	CU_ASSERT_EQUAL(elapse(600, "full"), 1);
+	CU_ASSERT_STRING_EQUAL(last.summary, "Holdfast WARNING on host: worse: nightly: full");
+	degree = 0;
+	CU_ASSERT_EQUAL(elapse(600, "full"), 0);
+	severity = "critical";
+	CU_ASSERT_EQUAL(elapse(3600, "full"), 1);
+	CU_ASSERT_STRING_EQUAL(last.summary, "Holdfast CRITICAL on host: worse: nightly: full");
+	severity = "warning";
+	CU_ASSERT_EQUAL(elapse(3600, "full"), 1);
+	CU_ASSERT_STRING_EQUAL(last.summary, "Holdfast WARNING on host: improved: nightly: full");
+}
+
+UNIT_MAIN("alerts", UNIT(test_worse_is_never_resolved), UNIT(test_short_problem),
+	  UNIT(test_figures_and_details), UNIT(test_end), UNIT(test_flapping),
+	  UNIT(test_problem_ends_before_delivery))

@@ -161,6 +161,13 @@ const struct cli_cmd cli_cmds[] = {
 	  .show = cli_show_problems, .example = "problem ack lun_offline csv1" },
 	{ "problem unack", "KIND [SUBJECT]", .help = "let an acknowledged problem count again",
 	  .show = cli_show_problems, .example = "problem unack lun_offline csv1" },
+	{ "history",
+	  .opts = OPTS({ "since", .arg = "TIME", .value = value_since,
+			 .expected = "a time in UTC, such as '2026-11-22 03:00', or how long "
+				     "ago, such as 2h",
+			 .help = "omit events older than TIME (default: 24h)" }),
+	  .help = "show past problems, incidents, jobs and configuration changes",
+	  .show = cli_show_events, .example = "history --since 7d" },
 	{ "top",
 	  .opts = OPTS({ "once", .local = true,
 			 .help = "measure for one second, print the result and exit" }),

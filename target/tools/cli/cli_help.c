@@ -100,7 +100,8 @@ static const struct {
 } tasks[] = {
 	{ "Set up",
 	  { "init", "import", "doctor", "reload", "upgrade", "config", "portal", "token" } },
-	{ "Monitor", { "status", "problem", "can-stop", "top", "session", "job", "notify" } },
+	{ "Monitor",
+	  { "status", "problem", "history", "can-stop", "top", "session", "job", "notify" } },
 	{ "Disks", { "lun" } },
 	{ "Access", { "target", "host", "initiator", "secret" } },
 	{ "Backup", { "snapshot", "backup" } },

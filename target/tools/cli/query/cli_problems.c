@@ -75,6 +75,23 @@ void cli_show_problems(FILE *out, json_t *result)
 	show_list(out, 0, problems, UINT64_MAX);
 }
 
+void cli_show_events(FILE *out, json_t *result)
+{
+	json_t *events = cli_at(result, "events"), *e;
+	char when[CLI_CELL_MAX], event[CLI_CELL_MAX];
+	size_t i;
+
+	if (!json_array_size(events))
+		fputs("no events\n", out);
+	json_array_foreach(events, i, e) {
+		fprintf(out, "%s  %-8s", cli_text(cli_at(e, "time"), CLI_TIME, when, sizeof(when)),
+			cli_text(cli_at(e, "event"), CLI_TEXT, event, sizeof(event)));
+		put_member(out, "  ", e, "text");
+		put_member(out, ": ", e, "advice");
+		fputc('\n', out);
+	}
+}
+
 void cli_show_health(FILE *out, json_t *status)
 {
 	json_t *problems = health_problems(status);

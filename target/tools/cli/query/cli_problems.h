@@ -8,6 +8,8 @@
 
 /* All of a result's "problems". */
 void cli_show_problems(FILE *out, json_t *result);
+/* The result of `history`. */
+void cli_show_events(FILE *out, json_t *result);
 /* The section of `status`: the verdict, and the first problems of each kind. */
 void cli_show_health(FILE *out, json_t *status);
 

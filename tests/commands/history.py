@@ -1,0 +1,151 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`holdfast history`, and the alerts for incidents."""
+import shutil
+
+import nexus
+from command import HANG_S, CommandTest, main, soon
+from injector import FAIL, HOLD, Injector
+from redundancy_fixture import Host, TwoNetworks
+from service import STORED
+
+
+class History(TwoNetworks, CommandTest):
+    def configuration(self):
+        (self.dir / "messages").touch()
+        quorum = "      - {lun: 1, name: quorum, backend: memory, size: 1M, type: witness}\n"
+        return (super().configuration().replace("metrics:", quorum + "metrics:")
+                + f"notify: test ! -e {self.dir}/down && cat >> {self.dir}/messages\n")
+
+    def make_daemon(self, environment=()):
+        self.injector = Injector(self.dir / "faults")
+        super().make_daemon(["HOLDFAST_NOTIFY_FAST=1", *self.injector.environment, *environment])
+
+    def events(self, event):
+        return [e["kind"] for e in self.request(cmd="history")["events"] if e["event"] == event]
+
+    def sent(self, text):
+        return (self.dir / "messages").read_text().count(text)
+
+    def stored(self, name, text):
+        path = self.dir / "state" / name
+        soon(lambda: path.exists() and text in path.read_text())
+
+    def crash(self):
+        self.stored("events.0", '"start"')
+        self.daemon.kill()
+        self.start_daemon()
+
+    def stop(self):
+        self.daemon.process.terminate()
+        self.assertEqual(self.daemon.process.wait(HANG_S), 0)
+
+    def host(self, name="a"):
+        host = Host(self, name)
+        host.connect(self)
+        return host
+
+    def cut(self, host, *networks):
+        for network in networks:
+            host.unplug(network)
+        soon(lambda: len(self.request(cmd="session list")["sessions"]) == len(host.sessions))
+        host.unplugged.clear()
+        host.connect(self)
+
+    def does(self, host, lun, action, *arguments):
+        session = host.sessions[self, 1]
+        while nexus.ask(session, lun, "00" * 6, True).startswith("6/"):
+            pass
+        session.send(lun, *nexus.COMMANDS[action](*arguments))
+        self.assertEqual(session.status(), 0)
+
+    def test_planned_work_is_no_incident(self):
+        for end in [Host.log_out, Host.drop] * 4:
+            end(self.host())
+            soon(lambda: not self.request(cmd="status")["sessions"])
+        self.text("lun", "offline", "--force", "disk")
+        soon(lambda: "lun_offline" in self.events("begin"))
+        self.text("upgrade", "--force")
+        self.stop()
+        self.start_daemon()
+        self.text("lun", "offline", "--force", "quorum")
+        soon(lambda: self.events("begin").count("lun_offline") > 1)
+        self.text("lun", "online", "disk")
+        soon(lambda: "lun_offline" in self.events("end"))
+        self.assertEqual(self.events("begin").count("lun_offline"), 2)
+        self.assertEqual(self.events("incident"), [])
+        self.assertRegex(self.text("history"), "(?s) start .* config +lun disk: .* upgrade .* stop .* start .* end +disk: ")
+        self.assertEqual(self.text("history", "--since", "2099-01-01 00:00"), "no events\n")
+
+    def test_failed_job(self):
+        self.text("lun", "set", "disk", "snapshots.reserve=0", "snapshots.before=false")
+        self.holdfast("snapshot", "create", "disk", "monday")
+        soon(lambda: self.events("job") == ["snapshot create"])
+
+    def test_crash_loop_and_mail_outage(self):
+        (self.dir / "down").touch()
+        self.text("lun", "offline", "disk")
+        self.stored("notified.json", "offline")
+        self.text("lun", "online", "disk")
+        self.crash()
+        soon(lambda: self.events("incident") == ["daemon_crashed"])
+        self.stop()
+        (self.dir / "down").unlink()
+        self.start_daemon()
+        soon(lambda: self.sent("took it offline"))
+        self.stored("events.0", '"notified"')
+        self.crash()
+        soon(lambda: len(self.events("incident")) == 2)
+        self.cut(self.host(), 1, 2)
+        soon(lambda: self.sent("had no path"))
+        self.assertEqual(self.sent("daemon crashed"), 1)
+
+    def test_power_cut(self):
+        host = self.host()
+        self.stored("events.0", '"start"')
+        soon(lambda: host.writes() and any(host.initiator.encode() in path.read_bytes() for path in self.dir.glob("state/*.writers")))
+        self.daemon.kill()
+        super().make_daemon(["HOLDFAST_NOTIFY_FAST=1", "HOLDFAST_BOOT_ID=next"])
+        self.start_daemon()
+        soon(lambda: self.sent("disk: unflushed writes may be lost") and self.sent("lost power, crashed or was fenced"))
+
+    def test_flapping_path(self):
+        host = self.host()
+        for _ in range(3):
+            self.cut(host, 2)
+        soon(lambda: self.sent("to portal net2 has broken 3 times\n  advice: ") and self.events("incident") == ["path_flapping"])
+
+    def test_takeover(self):
+        a, b = self.host("a"), self.host("b")
+        self.does(a, 1, "register", "0xa")
+        self.does(a, 1, "reserve", "0xa", 5)
+        self.does(b, 1, "register", "0xb")
+        self.does(b, 1, "preempt", "0xb", "0xa")
+        soon(lambda: self.sent(f"{b.initiator} took the disk from {a.initiator}") and "owner" in self.events("witness"))
+
+    def alert_despite(self, fault):
+        self.stored("events.0", '"start"')
+        self.injector.arm(fault, 1, "pwrite events.")
+        self.cut(self.host(), 1, 2)
+        soon(lambda: self.sent("had no path") and self.injector.hit())
+        self.injector.disarm()
+
+    def test_journal_hangs(self):
+        self.alert_despite(HOLD)
+
+    def test_journal_fails(self):
+        self.alert_despite(FAIL)
+        self.text("lun", "offline", "--force", "disk")
+        soon(lambda: self.events("gap"))
+
+    def test_stored_formats(self):
+        """Of three crashes long ago, the first was sent. The last daemon did not crash."""
+        self.stop()
+        shutil.copy(STORED / "events-1.journal", self.dir / "state/events.0")
+        shutil.copy(STORED / "notified-1-unsent.json", self.dir / "state/notified.json")
+        self.start_daemon()
+        soon(lambda: self.sent("the last of 2 such incidents") and self.sent("disk: it is offline (absent"))
+        self.assertRegex(self.text("history", "--since", "2020-01-01 00:00"), "begin +disk: it is offline")
+
+
+if __name__ == "__main__":
+    main()
