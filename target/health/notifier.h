@@ -8,8 +8,8 @@
  * notified.json in state_dir has the delivered problems, so that the next daemon does not repeat
  * them, and reports their end. Version 1: {"version": 1, "problems": {KEY: {"level": 1 or 2,
  * "degree": N, "text": TEXT}, ...}, "unsent": {the same for new ones whose message has failed}}.
- * "degree" and "unsent" may be absent. An unreadable file counts as empty. That file is the command's;
- * notified-mail.json and notified-webhook.json have the same format.
+ * "degree" and "unsent" may be absent. An unreadable file counts as empty. That file is the
+ * command's; notified-mail.json and notified-webhook.json have the same format.
  */
 #ifndef TARGET_HEALTH_NOTIFIER_H
 #define TARGET_HEALTH_NOTIFIER_H
