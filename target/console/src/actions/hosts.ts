@@ -43,7 +43,8 @@ async function downloadScript({ name }: Host): Promise<Form> {
 			{ name: "platform", label: "Platform", type: "select", choices: [["", "Detect from the IQN"], ...PLATFORMS] },
 			{ name: "network", label: "Networks", type: "select", choices: [["", "All"], ...choices(networks)] },
 			{
-				name: "address", label: "Address", help: "This server's addresses, one for each path, with commas. One alone means no multipath.",
+				name: "address", label: "Address",
+				help: "This server's addresses, one for each path, with commas. One alone means no multipath.",
 				when: () => portals.some(portal => /^(0\.0\.0\.0|\[::\])/.test(portal.listen)),
 			},
 		],
