@@ -2,6 +2,7 @@
 #include "target/health/notify_reason.h"
 
 #include <ctype.h>
+#include <openssl/evp.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -34,19 +35,11 @@ static void mark_secret(struct reply *r, const char *secret, size_t len)
 /* RFC 4648 4, without the padding. */
 static void mark_base64(struct reply *r, const char *secret, size_t len)
 {
-	static const char digits[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-	const unsigned char *bytes = (const unsigned char *)secret;
-	char text[2 * LOGIN_MAX] = "";
-	size_t n = 0;
+	char text[2 * LOGIN_MAX + 1];
 
-	for (size_t bit = 0; bit < 8 * len && n < sizeof(text); bit += 6) {
-		const size_t i = bit / 8;
-		const unsigned pair = bytes[i] * 256U + (i + 1 < len ? bytes[i + 1] : 0U);
-
-		text[n++] = digits[(pair >> (10 - bit % 8)) & 63];
-	}
-	mark_secret(r, text, n);
+	EVP_EncodeBlock((unsigned char *)text, (const unsigned char *)secret,
+			(int)min_u64(len, sizeof(text) / 4 * 3));
+	mark_secret(r, text, strcspn(text, "="));
 	explicit_bzero(text, sizeof(text));
 }
 

@@ -40,12 +40,10 @@ static bool parse_addresses(const char *list, json_t *addresses)
 {
 	do {
 		const size_t len = strcspn(list, ",");
-		json_t *address = json_stringn(list, len), *other;
-		bool valid = address && is_address(json_string_value(address));
-		size_t i;
+		json_t *address = json_stringn(list, len);
+		const char *text = json_string_value(address);
+		const bool valid = text && is_address(text) && !json_has_text(addresses, text);
 
-		json_array_foreach(addresses, i, other)
-			valid = valid && !json_equal(address, other);
 		json_array_append_new(addresses, address);
 		if (!valid)
 			return false;
