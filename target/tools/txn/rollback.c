@@ -15,17 +15,6 @@ struct step {
 	json_t *findings; /* result of a dry run with was_online; owned */
 };
 
-static bool check_snapshot(struct txn *t, const struct txn_rollback *r)
-{
-	json_t *snapshot = txn_request_snapshot(t, r->lun, r->snapshot);
-
-	if (!snapshot)
-		return txn_fail(&t->error, TXN_NOT_FOUND, "LUN %s has no snapshot %s", r->lun,
-				r->snapshot);
-	json_decref(snapshot);
-	return true;
-}
-
 static bool edit_lun(struct txn *t, void *step)
 {
 	const struct step *s = step;
@@ -34,8 +23,7 @@ static bool edit_lun(struct txn *t, void *step)
 	if (r->admit && !r->admit(t->options.arg))
 		return false;
 	if (!s->online)
-		return check_snapshot(t, r) && txn_require_unused(t, r->lun) &&
-		       txn_lun_set_online(t, r->lun, false);
+		return txn_require_unused(t, r->lun) && txn_lun_set_online(t, r->lun, false);
 	return (s->was_online ? txn_lun_back_online(t, r->lun)
 			      : txn_lun_set_online(t, r->lun, true)) &&
 	       (!s->resize || txn_lun_record_size(t, r->lun, r->size));
@@ -77,10 +65,14 @@ static bool finish_rollback(const char *path, const struct txn_options *options,
 static bool await_hosts(const struct txn_options *options, const struct txn_rollback *r,
 			struct txn_error *e)
 {
+	json_t *snapshot;
 	struct txn t;
 
 	txn_init(&t, options);
-	check_snapshot(&t, r);
+	snapshot = txn_request_snapshot(&t, r->lun, r->snapshot);
+	if (!snapshot)
+		txn_fail(&t.error, TXN_NOT_FOUND, "LUN %s has no snapshot %s", r->lun, r->snapshot);
+	json_decref(snapshot);
 	txn_error_move(e, &t.error);
 	txn_end(&t);
 	return !e->kind && txn_await_unused(options, r->lun, e);
