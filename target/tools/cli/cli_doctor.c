@@ -14,11 +14,11 @@
 #include "target/base/json.h"
 #include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/doctor/options.h"
 #include "target/tools/txn/local_login.h"
 
 #define OWN_NAME "iqn.2026-11.io.holdfast:doctor-a"
 
-enum { KEY_MARK = 0x484644 }; /* as in target/tools/doctor/doctor.h */
 enum { EXIT_USAGE = 2, EXIT_SIGNAL = 128, ADDED_MAX = 8, URL_MAX = 512 };
 
 struct doctor_line {
@@ -40,27 +40,16 @@ static void add_option(struct doctor_line *l, const char *name, const char *valu
 /* Takes out the first operand and our own options. The program checks the others. */
 static void parse_line(struct doctor_line *l, int argc, char **argv)
 {
-	/* It needs all options with a value, and those that share a prefix with ours. */
-	static const struct option longs[] = {
+	enum { OWN = 3 };
+	struct option longs[OWN + sizeof(doctor_options) / sizeof(doctor_options[0])] = {
 		{ "socket", required_argument, NULL, 's' },
 		{ "force", no_argument, NULL, 'f' },
-		{ "foreign-ok", no_argument, NULL, 'F' },
-		{ "second-portal", required_argument, NULL, '2' },
-		{ "s", required_argument, NULL, '2' },
-		{ "initiator", required_argument, NULL, 'i' },
-		{ "only", required_argument, NULL, 'o' },
-		{ "time-limit", required_argument, NULL, 't' },
-		{ "restart", required_argument, NULL, 'R' },
-		{ "drop-keys", required_argument, NULL, 'D' },
-		{ "list", no_argument, NULL, 'l' },
-		{ "version", no_argument, NULL, 'V' },
-		{ "verbose", no_argument, NULL, 'v' },
-		{ "help", no_argument, NULL, 'h' },
-		{ 0 },
+		{ "s", required_argument, NULL, '2' }, /* stays short for --second-portal */
 	};
 	int c, at = 1;
 
-	while ((c = getopt_long(argc, argv, "-:s:f2:i:o:t:R:lVh", longs, NULL)) != -1) {
+	memcpy(longs + OWN, doctor_options, sizeof(doctor_options));
+	while ((c = getopt_long(argc, argv, "-:s:f" DOCTOR_LETTERS, longs, NULL)) != -1) {
 		/* In a group of letters ours are passed on, and so refused. */
 		const bool own = (c == 's' || c == 'f') && (argv[at][1] == '-' || argv[at][1] == c);
 

@@ -24,7 +24,6 @@ enum {
 	FOREIGN_MAX = 64,	 /* keys of other initiators that are remembered */
 	NODES = 16,		 /* sessions at most */
 	TOKEN_LEN = 512,	 /* bytes of a ROD token */
-	KEY_MARK = 0x484644,	 /* the first three bytes of each key that we register: "HFD" */
 };
 
 /* ---- one command (io.c, cdb.c) --------------------------------------------------------------- */

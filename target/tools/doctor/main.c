@@ -12,6 +12,7 @@
 #include <iscsi/iscsi.h>
 
 #include "target/tools/doctor/doctor.h"
+#include "target/tools/doctor/options.h"
 
 enum {
 	EXIT_FAILED = 1,
@@ -185,25 +186,6 @@ static int parse_url(struct doctor *d)
 /* Returns -1 if the checks shall run, else the exit status. */
 static int parse(struct doctor *d, int argc, char **argv)
 {
-	/* cli_doctor.c also lists those that take a value. */
-	static const struct option longs[] = {
-		{ "second-portal", required_argument, NULL, '2' },
-		{ "allow-writes", no_argument, NULL, 'w' },
-		{ "foreign-ok", no_argument, NULL, 'F' },
-		{ "blank-only", no_argument, NULL, 'B' },
-		{ "drop-keys", required_argument, NULL, 'D' },
-		{ "json", optional_argument, NULL, 'j' },
-		{ "verbose", no_argument, NULL, 'v' },
-		{ "only", required_argument, NULL, 'o' },
-		{ "list", no_argument, NULL, 'l' },
-		{ "time-limit", required_argument, NULL, 't' },
-		{ "real-time", no_argument, NULL, 'r' },
-		{ "initiator", required_argument, NULL, 'i' },
-		{ "restart", required_argument, NULL, 'R' },
-		{ "version", no_argument, NULL, 'V' },
-		{ "help", no_argument, NULL, 'h' },
-		{ 0 },
-	};
 	char *end;
 	long s;
 	int c;
@@ -211,7 +193,7 @@ static int parse(struct doctor *d, int argc, char **argv)
 	/* An error or --list can end the parsing before --json. */
 	for (int i = 1; i < argc; i++)
 		d->json |= !strcmp(argv[i], "-j") || !strncmp(argv[i], "--json", 6);
-	while ((c = getopt_long(argc, argv, "2:wFjvo:lt:ri:R:Vh", longs, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, DOCTOR_LETTERS, doctor_options, NULL)) != -1) {
 		switch (c) {
 		case '2':
 			d->second = optarg;
