@@ -76,6 +76,13 @@ doctor --json --only pr-reserve vms
 ok "the next run tests the LUN" verdict pr-reserve pass
 ok "and removes them" registrants 0
 
+# ---- two runs at once
+doctor --only restart vms --restart \
+	"'$B/holdfast' doctor -t 600 --socket '$S' --only pr-reserve vms > $D/second 2>&1 & until [ -s $D/second ]; do sleep 0.1; done"
+ok "the second waits" grep -q 'waiting for another' "$D/second"
+set_up soon grep -q ' passed, ' "$D/second"
+ok "and then tests the LUN" grep -q '^PASS  pr-reserve' "$D/second"
+
 # ---- a LUN in use
 tell ready 0 0
 ok "a registers" told "status 00" register 0 0 0xa1

@@ -2,11 +2,13 @@
 #include "target/tools/cli/cli_doctor.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <getopt.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -175,6 +177,24 @@ static const char *abandoned_key(const json_t *answer)
 	return key;
 }
 
+/*
+ * Runs fail each other's checks, through their resets even on different LUNs. Returns a descriptor
+ * that holds the lock, or -1: no data depends on it.
+ */
+static int await_other_runs(const char *socket_path)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	(void)snprintf(path, sizeof(path), "%s.doctor", socket_path);
+	fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) && errno == EWOULDBLOCK) {
+		(void)fputs("holdfast: waiting for another 'holdfast doctor' to end\n", stderr);
+		flock(fd, LOCK_EX);
+	}
+	return fd;
+}
+
 static int test_own_lun(struct doctor_line *l)
 {
 	struct txn_error e = { .kind = TXN_OK };
@@ -182,7 +202,7 @@ static int test_own_lun(struct doctor_line *l)
 		local_login(l->socket, l->operand, l->initiator ?: OWN_NAME, !l->initiator, &e);
 	json_t *portals = json_object_get(login, "portals"), *rq, *reservations;
 	char url[URL_MAX];
-	int status;
+	int status, lock;
 
 	if (!login) {
 		if (e.details)
@@ -194,6 +214,7 @@ static int test_own_lun(struct doctor_line *l)
 		txn_error_free(&e);
 		return EXIT_USAGE;
 	}
+	lock = await_other_runs(l->socket);
 	rq = json_pack("{s:s, s:o}", "cmd", "pr show", "lun", json_text(l->operand));
 	reservations = cli_ask(l->socket, rq);
 	add_option(l, "--drop-keys", abandoned_key(reservations));
@@ -208,6 +229,8 @@ static int test_own_lun(struct doctor_line *l)
 	l->argv[l->argc++] = url;
 	export_secrets(login);
 	status = reservations ? supervise_program(l) : EXIT_USAGE;
+	if (lock >= 0)
+		close(lock);
 	json_decref(reservations);
 	json_decref(rq);
 	json_decref(login);
