@@ -49,7 +49,7 @@ uses up to two portals, and the IQN and secret of a host with access (*-i* choos
 and *pr history* name that host. Its ISIDs end in 4844, and Holdfast counts such sessions neither as
 paths nor as nodes of a witness. Hosts may stay connected: *--blank-only* applies unless you give
 *--force*. Cleanup also runs if *holdfast* gets SIGKILL. If *holdfast-doctor* does, the next run
-removes its registrations.
+removes its registrations. Runs on one server wait for each other.
 
 # COPY OFFLOAD
 
