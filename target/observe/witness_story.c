@@ -68,6 +68,14 @@ static bool owner_has_failed(const struct witness_picture *p)
 	return false;
 }
 
+/* The picture includes e. A release has no ISID, but that of a doctor adds no change of owner. */
+static bool is_by_doctor(const struct witness_picture *p, const struct witness_entry *e)
+{
+	if (e->who.initiator[0])
+		return witness_doctor_isid(e->who.isid);
+	return e->flag ? p->owner.trial : p->change[0].at.mono_ms != e->at.mono_ms;
+}
+
 /* For the daemon's history, which has the warnings as problems. The picture includes e. */
 static void entry_report(const struct witness_watch *x, const struct witness_entry *e)
 {
@@ -75,8 +83,7 @@ static void entry_report(const struct witness_watch *x, const struct witness_ent
 	const char *lun = x->lu->id.name;
 	char text[WITNESS_TEXT_MAX];
 
-	if ((e->kind != WITNESS_OWNED && e->kind != WITNESS_REMOVED) ||
-	    witness_doctor_isid(e->who.isid))
+	if ((e->kind != WITNESS_OWNED && e->kind != WITNESS_REMOVED) || is_by_doctor(p, e))
 		return;
 	event_report(EVENT("witness", witness_kind_name(e->kind), lun), "%s: %s", lun,
 		     witness_entry_text(e, text, sizeof(text)));

@@ -39,6 +39,8 @@ hf --json witness log --last 10000
 ok "the log has the run" json 'any(.luns[0].entries[]; .kind == "removed" and .how == "PREEMPT AND ABORT")'
 ok "the doctor runs with the host's name" doctor --initiator "$IQN:n1"
 ok "that leaves one session" soon picture '.nodes[0].sessions == 1'
+has_history() { hf history && shows 'no longer has an owner' && [ "$(grep -c ' witness  ' "$out")" = 2 ]; }
+ok "the history has only the host's changes" soon has_history
 ok "the daemon ends" finish TERM
 hosts_stop
 ok "it starts again" start "$D/a.yaml"
