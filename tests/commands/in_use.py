@@ -3,6 +3,7 @@
 import concurrent.futures
 import fcntl
 import os
+import pathlib
 import signal
 import subprocess
 import unittest.mock
@@ -10,6 +11,7 @@ import unittest.mock
 from cluster_fixture import ClusterTest
 from command import IQN, PROGRAMS, CommandTest, main, soon
 from fixture import Fixture
+from injector import HOLD, Injector
 
 A, DISK, READ_KEYS = f"{IQN}:a", {"lun": 0}, "5e000000000000010000"
 ROLLBACK = ("snapshot", "rollback", "--force", "--online", "disk@one")
@@ -175,6 +177,52 @@ class Quiet(Server):
                 self.assertEqual((done.status, done.code()), (1, "backend"), done)
             self.text("lun", "online", "--force", "disk")
         soon(lambda: self.luns()["disk"]["state"] == "ready")
+
+
+class Interrupted(Server):
+    QUIET_MS = 0
+
+    def make_daemon(self, environment=()):
+        self.injector = Injector(self.dir / "faults")
+        super().make_daemon(self.injector.environment)
+        self.addCleanup(self.injector.disarm)
+
+    def interrupt(self, command, is_waiting):
+        process = subprocess.Popen([PROGRAMS / "holdfast", "--socket", self.socket, *command], stderr=subprocess.PIPE, text=True)
+        self.addCleanup(process.kill)
+        soon(lambda: is_waiting(process.pid))
+        process.terminate()
+        return process
+
+    def test_behind_another_change(self):
+        def check(*command):
+            fcntl.flock(directory, fcntl.LOCK_EX)
+            process = self.interrupt(command, lambda pid: f"FLOCK  ADVISORY  WRITE {pid} " in pathlib.Path("/proc/locks").read_text())
+            fcntl.flock(directory, fcntl.LOCK_UN)
+            self.assertIn("nothing was changed", process.communicate()[1])
+
+        directory = os.open(self.dir, os.O_RDONLY)
+        self.addCleanup(os.close, directory)
+        self.write()
+        for command in ROLLBACK, RESTORE:
+            check(*command)
+            self.assertEqual(self.read(), 7)
+        self.text(*OFFLINE)
+        check("backup", "restore", "--force", "job", "disk")
+
+    def test_the_advice_completes_the_job(self):
+        for command in ROLLBACK, RESTORE:
+            self.write()
+            self.injector.arm(HOLD, 1, "fsync before-rollback")
+            process = self.interrupt(command, lambda _: self.injector.hit())
+            self.assertRegex(process.communicate()[1], "stays offline.*'holdfast history'.*'holdfast lun online'")
+            self.injector.disarm()
+            soon(lambda: not self.request(cmd="job list")["jobs"] and f"{command[1]} of disk has succeeded" in self.text("history"))
+            self.text("lun", "online", "disk")
+            self.assertEqual(self.read(), 0)
+
+    def test_a_missing_confirmation(self):
+        self.assertIn("disk: add --force", self.holdfast("backup", "restore", "--online", "job", "disk").err)
 
 
 class Gateways(ClusterTest):

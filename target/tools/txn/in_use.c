@@ -22,6 +22,16 @@ static json_t *ask_activity(struct txn *t, const char *lun)
 	return result;
 }
 
+static bool fail_interrupted(struct txn *t)
+{
+	return txn_fail(&t->error, TXN_TIMEOUT, "interrupted; nothing was changed");
+}
+
+bool txn_require_uninterrupted(struct txn *t)
+{
+	return !t->options.interrupted || !t->options.interrupted() || fail_interrupted(t);
+}
+
 /* Returns "activity" of holdfast-control(7) as a new reference; or NULL, perhaps with an error. */
 static json_t *watch_lun(struct txn *t, const char *lun)
 {
@@ -37,7 +47,7 @@ static json_t *watch_lun(struct txn *t, const char *lun)
 		if (!t->options.pause)
 			usleep(us);
 		else if (!t->options.pause(t->options.arg, NULL, us))
-			txn_fail(&t->error, TXN_TIMEOUT, "interrupted; nothing was changed");
+			fail_interrupted(t);
 		activity = t->error.kind ? NULL : ask_activity(t, lun);
 	}
 	json_object_del(activity, "last_ms");
@@ -164,7 +174,7 @@ static bool check_unused(struct txn *t, const char *lun, bool forcible)
 
 bool txn_require_unused(struct txn *t, const char *lun)
 {
-	return check_unused(t, lun, false);
+	return check_unused(t, lun, false) && txn_require_uninterrupted(t);
 }
 
 bool txn_lun_offline(struct txn *t, const char *lun)

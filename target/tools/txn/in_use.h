@@ -18,4 +18,10 @@ bool txn_require_unused(struct txn *t, const char *lun);
 bool txn_await_unused(const struct txn_options *options, const char *lun, struct txn_error *e);
 /* txn_lun_offline() (ops.h) needs `force` instead, which its dry run lists as an effect. */
 
+/*
+ * Fails with TXN_TIMEOUT if the user has interrupted the command, for example while it waited for
+ * the lock. For the last moment before the first change; txn_require_unused() includes it.
+ */
+bool txn_require_uninterrupted(struct txn *t);
+
 #endif

@@ -273,7 +273,9 @@ static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn
 	if (!s->options->force && !s->options->dry_run)
 		return txn_fail_advice(
 			&t->error, TXN_NEEDS_FORCE,
-			"take it offline and add --force, or give the name of a new LUN",
+			r->online
+				? "add --force, or give the name of a new LUN"
+				: "take it offline and add --force, or give the name of a new LUN",
 			"this replaces all data of LUN %s%s%s", r->name,
 			s->wwid_advice ? ", but " KEEPS_WWID : "", s->wwid_advice ?: "");
 	if (!local || !(unknown || (differs && r->with_wwid && check_no_snapshots(t, r->name))))
@@ -320,7 +322,8 @@ static bool prepare_lun(struct txn *t, void *arg)
 				       "there is a LUN %s already", r->name) ||
 		       txn_blame(&t->error, "name");
 	if (s->fill.mode == FILL_IN_PLACE)
-		return prepare_in_place(t, s, &l, !r->online) && (!r->online || take_offline(t, s));
+		return prepare_in_place(t, s, &l, !r->online) &&
+		       (r->online ? take_offline(t, s) : txn_require_uninterrupted(t));
 	return (was_begun_with(s, s->manifest) && has_given_store(t, &l, r)) ||
 	       txn_fail_advice(&t->error, TXN_EXISTS,
 			       "repeat that command, or use 'holdfast lun remove'",
@@ -370,6 +373,10 @@ static bool fill_lun(struct txn_error *e, void *arg)
 	/* The old data is not served under the new UUID. */
 	if (!e->kind && !write_data(s, e) && s->fill.no_data && s->former_uuid)
 		run_edit(s, reset_identity, e);
+	if (e->kind == TXN_TIMEOUT && !e->advice && s->fill.mode == FILL_IN_PLACE &&
+	    !s->options->dry_run)
+		txn_advise(e, "the LUN stays offline. When 'holdfast history' shows that the "
+			      "restore has succeeded, use 'holdfast lun online'");
 	s->written = !e->kind && !s->options->dry_run;
 	return !e->kind;
 }

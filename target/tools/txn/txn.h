@@ -52,7 +52,8 @@ struct txn_options {
 	 * false to stop waiting. May be NULL.
 	 */
 	bool (*pause)(void *arg, const json_t *job, unsigned us);
-	bool patient; /* wait for a job that has made no progress for a minute */
+	bool (*interrupted)(void); /* whether the user has asked to stop; may be NULL */
+	bool patient;		   /* wait for a job that has made no progress for a minute */
 	void *arg;
 };
 

@@ -16,6 +16,11 @@ static void on_signal(int sig)
 	stopped_by = sig;
 }
 
+static bool is_interrupted(void)
+{
+	return stopped_by;
+}
+
 /* Ignored signals stay ignored, as with nohup. */
 static void catch_signals(void)
 {
@@ -68,6 +73,7 @@ const struct txn_options *cli_job_begin(struct cli_job *j)
 					   .force = j->args->force,
 					   .request = request,
 					   .pause = show_progress,
+					   .interrupted = is_interrupted,
 					   .patient = true,
 					   .arg = j };
 	return &j->options;
