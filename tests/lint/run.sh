@@ -53,7 +53,7 @@ git ls-files 'pr/*.[ch]' | includes | grep -E '"scsi/' |
 	grep -vE '"scsi/(wire|cursor|sense|nexus|io|gate|limits|lu|change)\.h"' | rule "pr/ sees leaf headers only"
 git ls-files 'backends/*.[ch]' | includes | grep -E '"' | grep -vE '"(backends/[a-z_/]+|target/loop/reactor|target/io/(fileio|workers|volume|drbd_flush)|target/log/log|target/base/(deadline|job|reactor_local|spawn|sysfs|write_all)|scsi/(io|limits))\.h"' |
 	rule "backends/ sees the interfaces of the reactor, of jobs and of file I/O, and scsi/io.h only"
-git ls-files 'target/tools/doctor/*.[ch]' | includes | grep -E '"' | grep -vE '"(target/tools/doctor/doctor|scsi/wire)\.h"' |
+git ls-files 'target/tools/doctor/*.[ch]' | includes | grep -E '"' | grep -vE '"(target/tools/doctor/(doctor|options)|scsi/wire)\.h"' |
 	rule "target/tools/doctor/ judges any target and sees nothing of this one but how bytes are put"
 git ls-files 'backends/*.[ch]' | xargs -r grep -nE 'SENSE_|SAM_' | rule "backends/ knows no sense code and no SCSI status"
 # What a read or a write passes through; it scales with the reactors as long as they write to no line in common. What is left:
