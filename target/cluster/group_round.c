@@ -21,7 +21,9 @@ static void hash_of(const struct share *s, char out[HASH_SIZE])
 	snprintf(out, HASH_SIZE, " %08x", crc32c_text(s->lun));
 }
 
-static uint32_t unfit_for(const struct share *s, const struct announced *a)
+/* least: the mildest result of the takeover check that counts. */
+static uint32_t unfit_for(const struct share *s, const struct announced *a,
+			  enum takeover_verdict least)
 {
 	const struct rules *r = &cluster_state.rules;
 	char hash[HASH_SIZE];
@@ -32,7 +34,7 @@ static uint32_t unfit_for(const struct share *s, const struct announced *a)
 		const struct takeover *t = takeovers_find(&a->checks, r->peers[i].g.name);
 
 		if (strstr(a->avoided[i], hash) || strchr(a->avoided[i], '*') ||
-		    (t && takeover_verdict(t, s->lun) == TAKEOVER_UNFIT))
+		    (t && takeover_verdict(t, s->lun) >= least))
 			unfit |= 1U << i;
 	}
 	return unfit;
@@ -44,13 +46,12 @@ static void group_run(struct share *first, const struct announced *a)
 	const struct rules *r = &cluster_state.rules;
 	const char *preferred;
 
-	group_observe(r, &first->member);
 	if (group_is_settled(r, &first->member)) {
 		memcpy(first->preferred, first->seat.gateway, sizeof(first->preferred));
 		return;
 	}
 	for (struct group_member *m = &first->member; m; m = m->next)
-		m->unfit = unfit_for(share_of(m), a);
+		m->unfit = unfit_for(share_of(m), a, TAKEOVER_UNFIT);
 	preferred = group_preferred(r, &first->member);
 	snprintf(first->preferred, sizeof(first->preferred), "%s", preferred ? preferred : "");
 	for (struct group_member *m = &first->member; m; m = m->next) {
@@ -68,13 +69,58 @@ static void group_run(struct share *first, const struct announced *a)
 	}
 }
 
+/* As group_member.unfit. With the lock. */
+static uint32_t unapproved_for(const struct share *s)
+{
+	const struct rules *r = &cluster_state.rules;
+	uint32_t approved = 0;
+
+	for (unsigned i = 0; i < r->n; i++)
+		for (unsigned k = 0; k < GATEWAYS_MAX; k++)
+			approved |= (uint32_t)(s->approved[k] == r->peers[i].g.id) << i;
+	return ~approved;
+}
+
+/* first may have no group. With the lock. */
+static void move_for_hosts(struct share *first, const struct announced *a)
+{
+	const struct gateway *to;
+
+	for (struct group_member *m = &first->member; m; m = m->next) {
+		const struct share *s = share_of(m);
+
+		if (s->offer[0])
+			return;
+		m->unfit = unfit_for(s, a, TAKEOVER_DOUBTFUL) | unapproved_for(s);
+	}
+	to = group_move_for_hosts(&cluster_state.rules, &first->member);
+	for (struct group_member *m = &first->member; to && m; m = m->next)
+		seat_offer(share_of(m), to->id, OFFER_ALL_HOSTS);
+}
+
+/* With the lock. */
+static void lun_run(struct share *s, const struct announced *a)
+{
+	const bool needed = lun_needs_move(s);
+
+	if (!needed)
+		memset(s->approved, 0, sizeof(s->approved));
+	if (!s->member.seat || (s->group && s->group != s))
+		return;
+	group_observe(&cluster_state.rules, &s->member);
+	if (s->group)
+		group_run(s, a);
+	if (needed)
+		move_for_hosts(s, a);
+}
+
 /* With the lock. */
 static void avoided_text(char out[ANNOUNCE_MAX])
 {
 	size_t len = (size_t)snprintf(out, ANNOUNCE_MAX, "1");
 
 	for (const struct share *s = cluster_state.shares; s; s = s->next) {
-		if (!s->group || !group_avoids(&cluster_state.rules, &s->member))
+		if (!group_avoids(&cluster_state.rules, &s->member))
 			continue;
 		if (len + HASH_SIZE > ANNOUNCE_MAX) {
 			snprintf(out, ANNOUNCE_MAX, "1 *");
@@ -102,8 +148,7 @@ void group_round(void)
 	pthread_mutex_lock(&cluster_state.lock);
 	cluster_state.old_peer = old;
 	for (struct share *s = cluster_state.shares; s; s = s->next)
-		if (s->group == s)
-			group_run(s, &a);
+		lun_run(s, &a);
 	avoided_text(text);
 	pthread_mutex_unlock(&cluster_state.lock);
 	cluster_announce(ANNOUNCE_GROUPS, text);

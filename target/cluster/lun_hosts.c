@@ -20,13 +20,20 @@ struct survey {
 	/* at: bit i is set if the initiator has a session at members[i]. */
 	void (*visit)(const struct survey *v, json_t *value, const char *initiator, uint32_t at);
 	void *result;
+	uint64_t now;	      /* the table clock */
+	json_t *deadlines;    /* the next value of that variable; NULL: not needed */
+	uint64_t stranded_at; /* of the host that is visited */
 };
+
+/* {"TARGET INITIATOR": host_stranded_at(), or 0 if it is here} for the current sessions. */
+static json_t *deadlines;
 
 static void survey_begin(struct survey *v)
 {
 	v->n = cluster_members(v->members);
 	v->luns = json_object();
 	pthread_mutex_lock(&cluster_state.lock);
+	v->now = cluster_state.rules.clock;
 	v->cfg = cluster_state.served ? config_share(cluster_state.served) : NULL;
 	pthread_mutex_unlock(&cluster_state.lock);
 }
@@ -55,7 +62,25 @@ static void survey_host(const struct survey *v, const struct config_target *t,
 	}
 }
 
-static void survey_run(const struct survey *v)
+static uint64_t next_deadline(const struct survey *v, const char *target, const char *initiator,
+			      uint32_t at)
+{
+	char key[2 * (ISCSI_NAME_MAX + 1)];
+	const json_t *last;
+	uint64_t next;
+
+	(void)snprintf(key, sizeof(key), "%s %s", target, initiator);
+	last = json_object_get(deadlines, key);
+	next = (uint64_t)json_integer_value(last)
+		       ?: host_stranded_at(last, v->cfg->limits.nop_interval, v->now);
+	for (unsigned i = 0; i < v->n; i++)
+		if (v->members[i].self && at >> i & 1)
+			next = 0;
+	json_put_int(v->deadlines, key, next);
+	return next;
+}
+
+static void survey_run(struct survey *v)
 {
 	for (unsigned k = 0; v->cfg && k < v->cfg->ntargets; k++) {
 		const struct config_target *t = &v->cfg->targets[k];
@@ -68,8 +93,12 @@ static void survey_run(const struct survey *v)
 			json_object_foreach(there, name, value)
 				json_put_int(hosts, name, json_get_int(hosts, name) | 1U << i);
 		}
-		json_object_foreach(hosts, name, value)
-			survey_host(v, t, name, (uint32_t)json_integer_value(value));
+		json_object_foreach(hosts, name, value) {
+			const uint32_t at = (uint32_t)json_integer_value(value);
+
+			v->stranded_at = v->deadlines ? next_deadline(v, t->name, name, at) : 0;
+			survey_host(v, t, name, at);
+		}
 		json_decref(hosts);
 	}
 }
@@ -78,9 +107,11 @@ static void survey_run(const struct survey *v)
 
 static void count_host(const struct survey *v, json_t *index, const char *initiator, uint32_t at)
 {
-	struct host_counts *all = v->result;
+	struct host_counts *c = (struct host_counts *)v->result + json_integer_value(index);
 
-	host_counts_add(&all[json_integer_value(index)], cluster_id(), at);
+	host_counts_add(c, cluster_id(), at);
+	if (v->stranded_at && (!c->stranded_at || v->stranded_at < c->stranded_at))
+		c->stranded_at = v->stranded_at;
 }
 
 /* Numbers the LUNs; those of a group get the same number. Returns how many numbers there are. */
@@ -129,13 +160,33 @@ void lun_hosts_update(bool sessions_changed)
 	if (all) {
 		for (unsigned i = 0; i < n; i++)
 			all[i] = none;
+		v.deadlines = json_object();
 		survey_run(&v);
+		json_decref(deadlines);
+		deadlines = v.deadlines;
 		counts_store(v.luns, all);
 	} else {
 		__atomic_store_n(&cluster_state.hosts_outdated, true, __ATOMIC_RELEASE);
 	}
 	free(all);
 	survey_end(&v);
+}
+
+bool share_needs_move(const struct share *s)
+{
+	bool needs;
+
+	pthread_mutex_lock(&cluster_state.lock);
+	needs = lun_needs_move(s);
+	pthread_mutex_unlock(&cluster_state.lock);
+	return needs;
+}
+
+void share_approve_move(struct share *s, const uint64_t gateways[GATEWAYS_MAX])
+{
+	pthread_mutex_lock(&cluster_state.lock);
+	memcpy(s->approved, gateways, sizeof(s->approved));
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 /* ---- hosts that a move would cut off --------------------------------------------------------- */

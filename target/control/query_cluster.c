@@ -13,6 +13,7 @@
 #include "target/cluster/hosts.h"
 #include "target/cluster/shared_config.h"
 #include "target/config/config_shared.h"
+#include "target/control/move_approval.h"
 #include "target/control/query.h"
 #include "target/loop/visit.h"
 #include "target/manage/openers.h"
@@ -453,10 +454,13 @@ unsigned query_cluster_publish(void)
 		json_t *names = json_array();
 
 		/* The table tells the others of the LUNs that are not served. */
-		for (const struct query_lu *q = lus; q < lus + n; q++)
-			if (q->lu->share && lun_state_served(q->state) &&
-			    !strcmp(q->state->severity ?: "", "critical"))
+		for (const struct query_lu *q = lus; q < lus + n; q++) {
+			if (!q->lu->share || !lun_state_served(q->state))
+				continue;
+			if (!strcmp(q->state->severity ?: "", "critical"))
 				json_array_append_new(names, json_text(q->lu->id.name));
+			move_approve(q->lu, q->pr_type || q->reserved6);
+		}
 		cluster_failing_luns(names);
 	}
 	free(lus);

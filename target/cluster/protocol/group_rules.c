@@ -113,16 +113,42 @@ const char *group_preferred(const struct rules *r, const struct group_member *fi
 	return best ? best->name : NULL;
 }
 
+static bool is_steady(const struct rules *r, const struct group_member *first)
+{
+	for (const struct group_member *m = first; m; m = m->next)
+		if (!m->steady_since || r->clock < m->steady_since + GROUP_STEADY_MS)
+			return false;
+	return true;
+}
+
 bool group_hands_over(const struct rules *r, const struct group_member *first,
 		      struct group_member *m, const char *preferred)
 {
 	if (!preferred || !first->split_since || !strcmp(preferred, r->me) ||
 	    strcmp(m->seat->gateway, r->me) != 0 || m->seat->id != r->id ||
-	    backs_off(r, &m->handover) || rules_cuts_off(r, m->hosts, preferred))
+	    backs_off(r, &m->handover) || rules_cuts_off(r, m->hosts, preferred) ||
+	    !is_steady(r, first))
 		return false;
-	for (const struct group_member *k = first; k; k = k->next)
-		if (!k->steady_since || r->clock < k->steady_since + GROUP_STEADY_MS)
-			return false;
 	back_off(r, &m->handover);
 	return true;
+}
+
+const struct gateway *group_move_for_hosts(const struct rules *r, struct group_member *first)
+{
+	const struct ranking by = { .names = first->names };
+	const struct gateway *best = NULL;
+
+	if (first->seat->id != r->id || !group_is_settled(r, first) || !is_steady(r, first) ||
+	    !hosts_need_move(first->hosts, r->clock) || backs_off(r, &first->handover))
+		return NULL;
+	for (unsigned i = 0; i < r->n; i++) {
+		const struct gateway *g = &r->peers[i].g;
+
+		if (!members_at(r, i, first) && hosts_all_reach(first->hosts, g->id) &&
+		    (!best || rules_before(g, best, &by)))
+			best = g;
+	}
+	if (best)
+		back_off(r, &first->handover);
+	return best;
 }

@@ -56,6 +56,11 @@ const char *group_preferred(const struct rules *r, const struct group_member *fi
  */
 bool group_hands_over(const struct rules *r, const struct group_member *first,
 		      struct group_member *m, const char *preferred);
+/*
+ * Where this gateway moves its group, or single LUN, now because a host is stranded
+ * (host_counts.h): to a gateway that all hosts reach. Notes that it does. NULL: it stays.
+ */
+const struct gateway *group_move_for_hosts(const struct rules *r, struct group_member *first);
 
 /* This gateway gives m away, because it cannot serve it or its hosts. */
 void group_avoid(const struct rules *r, struct group_member *m);

@@ -14,6 +14,7 @@ void host_counts_add(struct host_counts *c, uint64_t self, uint32_t sessions)
 	const int own = index_of(c, self);
 	const bool here = own >= 0 && sessions >> own & 1;
 
+	c->all += sessions != 0;
 	c->here += here;
 	for (unsigned i = 0; i < GATEWAYS_MAX; i++)
 		if (sessions >> i & 1) {
@@ -37,4 +38,29 @@ unsigned hosts_risk(const struct host_counts *c, uint64_t id)
 	if (!lost)
 		return HOSTS_KEPT;
 	return i >= 0 && c->unknown >> i & 1 ? HOSTS_UNKNOWN : HOSTS_LOST + lost - 1;
+}
+
+bool hosts_all_reach(const struct host_counts *c, uint64_t id)
+{
+	const int i = c ? index_of(c, id) : -1;
+
+	return i >= 0 && c->at[i].hosts == c->all;
+}
+
+bool hosts_need_move(const struct host_counts *c, uint64_t now)
+{
+	if (!c || !c->stranded_at || now < c->stranded_at)
+		return false;
+	for (unsigned i = 0; i < GATEWAYS_MAX; i++)
+		if (c->at[i].hosts == c->all)
+			return true;
+	return false;
+}
+
+uint64_t host_stranded_at(bool was_here, unsigned ping_s, uint64_t now)
+{
+	/* The sessions of a host that has crashed time out up to one ping interval apart. */
+	const uint64_t loss_ms = HOST_LOSS_MS + ping_s * UINT64_C(1000);
+
+	return now + (was_here && loss_ms < HOST_BOOT_MS ? loss_ms : HOST_BOOT_MS);
 }

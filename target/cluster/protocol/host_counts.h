@@ -2,9 +2,10 @@
 /*
  * How many hosts of a LUN, or of the LUNs of a group, have a session at each gateway. Pure.
  *
- * The counts only order the candidates for a LUN that moves anyway, or delay a planned move. They
- * never start a move, so unstable sessions cannot make a LUN flap. If the counts of two gateways
- * differ, a failover waits at most RANK_MS for each candidate, and compare-and-swap decides.
+ * The counts order the candidates for a LUN that moves anyway, or delay a planned move. If those of
+ * two gateways differ, a failover waits at most RANK_MS for each candidate, and compare-and-swap
+ * decides. They start a move only for a *stranded* host, which has had sessions at other gateways,
+ * but none here, for longer than a boot or a shutdown explains (group_move_for_hosts()).
  */
 #ifndef TARGET_CLUSTER_PROTOCOL_HOST_COUNTS_H
 #define TARGET_CLUSTER_PROTOCOL_HOST_COUNTS_H
@@ -20,6 +21,8 @@ struct host_counts {
 	} at[GATEWAYS_MAX];
 	uint32_t unknown; /* bit i: at[i] does not report its sessions */
 	unsigned here;	  /* hosts with a session at this gateway */
+	unsigned all;
+	uint64_t stranded_at; /* the earliest host_stranded_at(); 0: all hosts are here */
 };
 
 /* Adds a host that has a session at at[i] if bit i of `sessions` is set. self: this gateway. */
@@ -34,5 +37,17 @@ unsigned hosts_reaching(const struct host_counts *c, uint64_t id);
 enum { HOSTS_KEPT, HOSTS_UNKNOWN, HOSTS_LOST };
 /* What a move from here to a gateway does to hosts. Each further lost host adds 1 to HOSTS_LOST. */
 unsigned hosts_risk(const struct host_counts *c, uint64_t id);
+
+/* Whether all hosts are known to reach a gateway. */
+bool hosts_all_reach(const struct host_counts *c, uint64_t id);
+/* Whether a host is stranded, and all reach one other gateway. now: the table clock. */
+bool hosts_need_move(const struct host_counts *c, uint64_t now);
+
+enum { HOST_LOSS_MS = 10000, HOST_BOOT_MS = 60000 };
+/*
+ * From when a host is stranded that is first seen without a session here at `now`. was_here: it has
+ * just lost that. ping_s: limits.nop_interval.
+ */
+uint64_t host_stranded_at(bool was_here, unsigned ping_s, uint64_t now);
 
 #endif
