@@ -12,7 +12,6 @@
 #include "target/base/job.h"
 #include "target/base/json.h"
 #include "target/health/alerts.h"
-#include "target/health/notify_heartbeat.h"
 #include "target/health/incidents.h"
 #include "target/health/notify_send.h"
 #include "target/health/timeline.h"
@@ -26,7 +25,11 @@ enum {
 	POLL_S = 5,
 	PAUSE_S = 60,  /* between two commands; and after the start, while LUNs and hosts arrive */
 	STOP_MS = 100, /* a stop or a handover waits so long for each job */
+	HEARTBEAT_FAILURES = 3, /* of 1,440 requests a day over the internet, single ones fail */
 };
+
+/* A further channel, which carries no message. */
+#define HEARTBEAT NOTIFY_CHANNELS
 
 struct delivery {
 	struct job job;	    /* first */
@@ -57,13 +60,21 @@ static struct notifier {
 	bool unsaved;
 	int64_t not_before; /* 0: there was no poll with this channel yet */
 	int64_t incidents_not_before;
+	unsigned failures;		 /* of the heartbeat, in a row */
 	char failure[SNAPSHOT_TEXT_MAX]; /* other threads read it, with failure_lock */
-} notifiers[NOTIFY_CHANNELS] = { { NOTIFY_COMMAND, "notified.json" },
-				 { NOTIFY_MAIL, "notified-mail.json" },
-				 { NOTIFY_WEBHOOK, "notified-webhook.json" } };
+} notifiers[HEARTBEAT + 1] = { { NOTIFY_COMMAND, "notified.json" },
+			       { NOTIFY_MAIL, "notified-mail.json" },
+			       { NOTIFY_WEBHOOK, "notified-webhook.json" },
+			       { HEARTBEAT } };
 
 static atomic_bool stopped;
 static pthread_mutex_t failure_lock = PTHREAD_MUTEX_INITIALIZER;
+
+static bool is_configured(const struct config *cfg, enum notify_channel channel)
+{
+	return cfg && (channel == HEARTBEAT ? *cfg->notifications.heartbeat
+					    : notify_is_configured(cfg, channel));
+}
 
 static void failure_set(struct notifier *n, const char *text)
 {
@@ -77,13 +88,13 @@ json_t *notifier_json(void)
 	json_t *o = json_null();
 
 	pthread_mutex_lock(&failure_lock);
-	for (unsigned i = 0; i < NOTIFY_CHANNELS && json_is_null(o); i++)
+	for (unsigned i = 0; i <= HEARTBEAT && json_is_null(o); i++)
 		if (*notifiers[i].failure)
 			o = json_pack(
 				"{s:o, s:s}", "text", json_text(notifiers[i].failure), "advice",
 				"it is repeated every minute; try it with 'holdfast notify test'");
 	pthread_mutex_unlock(&failure_lock);
-	return json_is_null(o) ? notify_heartbeat_json() : o;
+	return o;
 }
 
 /* ---- the file -------------------------------------------------------------------------------- */
@@ -147,7 +158,11 @@ static void delivery_run(struct job *j)
 	struct delivery *d = (struct delivery *)j;
 	const struct notification n = { d->host, d->state, d->message.summary, d->message.body };
 
-	d->err = n.body ? notify_send(d->cfg, d->channel, &n, &stopped, &d->error) : -ENOMEM;
+	if (d->channel == HEARTBEAT)
+		d->err = notify_send_heartbeat(d->cfg, &stopped, &d->error);
+	else
+		d->err =
+			n.body ? notify_send(d->cfg, d->channel, &n, &stopped, &d->error) : -ENOMEM;
 }
 
 static void delivery_free(struct job *j)
@@ -161,7 +176,7 @@ static void delivery_free(struct job *j)
 	free(d);
 }
 
-/* alerts NULL: a test message. Returns NULL if memory is out. */
+/* alerts NULL: a test message or a heartbeat. Returns NULL if memory is out. */
 static struct delivery *delivery_start(const struct config *cfg, enum notify_channel channel,
 				       const struct alerts *alerts, const json_t *incidents)
 {
@@ -195,12 +210,16 @@ static struct delivery *delivery_start(const struct config *cfg, enum notify_cha
 	return d;
 }
 
-static void delivery_poll(struct notifier *n, int64_t now, unsigned wait_ms)
+static void heartbeat_ended(struct notifier *n, const struct delivery *d)
 {
-	struct delivery *d = n->delivery;
+	n->failures = d->err ? n->failures + 1 : 0;
+	if (n->failures == HEARTBEAT_FAILURES)
+		log_warn("event=notify channel=heartbeat msg=%s", LOG_Q(d->error.text));
+	failure_set(n, n->failures >= HEARTBEAT_FAILURES ? d->error.text : "");
+}
 
-	if (!d || !job_wait(&d->job, wait_ms))
-		return;
+static void message_ended(struct notifier *n, struct delivery *d, int64_t now)
+{
 	if (d->err) {
 		log_warn("event=notify state=%s channel=%s msg=%s", d->state,
 			 notify_channel_names[n->channel], LOG_Q(d->error.text));
@@ -219,32 +238,44 @@ static void delivery_poll(struct notifier *n, int64_t now, unsigned wait_ms)
 		n->not_before = now + PAUSE_S;
 		n->unsaved = true;
 	}
+}
+
+static void delivery_poll(struct notifier *n, int64_t now, unsigned wait_ms)
+{
+	struct delivery *d = n->delivery;
+
+	if (!d || !job_wait(&d->job, wait_ms))
+		return;
+	if (n->channel == HEARTBEAT)
+		heartbeat_ended(n, d);
+	else
+		message_ended(n, d, now);
 	n->delivery = NULL;
 	job_put(&d->job);
 }
 
 json_t *notifier_test(const struct config *cfg, void (*alive)(void), struct snapshot_error *e)
 {
-	struct delivery *all[NOTIFY_CHANNELS] = { NULL };
+	struct delivery *all[HEARTBEAT + 1] = { NULL };
 	json_t *sent = json_array();
 
 	*e->text = '\0';
-	for (unsigned i = 0; i < NOTIFY_CHANNELS; i++) {
-		if (!notify_is_configured(cfg, i))
+	for (unsigned i = 0; i <= HEARTBEAT; i++) {
+		if (!is_configured(cfg, i))
 			continue;
 		all[i] = delivery_start(cfg, i, NULL, NULL);
 		if (!all[i])
 			snapshot_fail(e, -ENOMEM, "internal", NULL, "out of memory");
 	}
-	notify_heartbeat_test(cfg, alive, sent, e);
-	for (unsigned i = 0; i < NOTIFY_CHANNELS; i++) {
+	for (unsigned i = 0; i <= HEARTBEAT; i++) {
 		if (!all[i])
 			continue;
 		while (!job_wait(&all[i]->job, 1000))
 			alive();
 		if (all[i]->err)
 			*e = all[i]->error;
-		json_array_append_new(sent, json_string(notify_channel_names[i]));
+		json_array_append_new(
+			sent, json_string(i == HEARTBEAT ? "heartbeat" : notify_channel_names[i]));
 		job_put(&all[i]->job);
 	}
 	if (!*e->text)
@@ -309,18 +340,23 @@ unsigned notifier_poll(json_t *(*status)(uint64_t uptime_ms))
 	now += POLL_S;
 	visit_begin(&visit);
 	cfg = daemon_cfg();
-	notify_heartbeat_poll(cfg, now);
 	incidents_configure(cfg);
-	for (struct notifier *n = notifiers; n < notifiers + NOTIFY_CHANNELS; n++) {
+	for (struct notifier *n = notifiers; n <= notifiers + HEARTBEAT; n++) {
 		delivery_poll(n, now, 0);
 		file_poll(n, now);
-		if (!cfg || !notify_is_configured(cfg, n->channel)) {
-			n->unsaved |= n->alerts.delivered || *n->failure;
+		if (atomic_load(&stopped))
+			continue;
+		if (!is_configured(cfg, n->channel)) {
+			n->unsaved |= n->file_name && (n->alerts.delivered || *n->failure);
+			n->failures = 0;
 			alerts_reset(&n->alerts);
 			failure_set(n, "");
-		} else if (!atomic_load(&stopped)) {
+		} else if (n->channel != HEARTBEAT) {
 			current = current ?: status(0);
 			check_health(n, cfg, current, now);
+		} else if (!n->delivery && now >= n->not_before) {
+			n->not_before = now + PAUSE_S;
+			n->delivery = delivery_start(cfg, HEARTBEAT, NULL, NULL);
 		}
 	}
 	timeline_observe(current);
@@ -333,8 +369,7 @@ void notifier_stop(void)
 {
 	if (atomic_exchange(&stopped, true))
 		return;
-	notify_heartbeat_stop(STOP_MS);
-	for (struct notifier *n = notifiers; n < notifiers + NOTIFY_CHANNELS; n++) {
+	for (struct notifier *n = notifiers; n <= notifiers + HEARTBEAT; n++) {
 		delivery_poll(n, 0, STOP_MS);
 		file_poll(n, 0);
 		if (n->file)
