@@ -29,7 +29,7 @@ static json_t *problem_copy(const json_t *p)
 			 json_copy(json_object_get(p, "degree")), "text", health_text(p));
 }
 
-static const char *id_of(const char *key)
+const char *alerts_id(const char *key)
 {
 	return strchr(key, '/') ?: key;
 }
@@ -50,7 +50,7 @@ json_t *alerts_by_id(const json_t *problems)
 	size_t i;
 
 	json_array_foreach(problems, i, p) {
-		const char *id = id_of(json_get_text(p, "key"));
+		const char *id = alerts_id(json_get_text(p, "key"));
 
 		if (alerts_compare(p, json_object_get(all, id)) >= 0)
 			json_object_set(all, id, p);
@@ -190,8 +190,8 @@ void alerts_delivered(struct alerts *a, json_t *active, int64_t now)
 	json_decref(a->delivered);
 	a->delivered = json_object();
 	json_object_foreach(active, key, p) {
-		json_object_set(a->delivered, id_of(key), p);
-		json_put_bool(find_or_add(a, id_of(key), p, now), "active", true);
+		json_object_set(a->delivered, alerts_id(key), p);
+		json_put_bool(find_or_add(a, alerts_id(key), p, now), "active", true);
 	}
 	json_decref(active);
 }
@@ -216,7 +216,7 @@ void alerts_restore(struct alerts *a, const json_t *document, int64_t now)
 
 	alerts_delivered(a, json_deep_copy(json_object_get(document, "problems")), now);
 	json_object_foreach(json_object_get(document, "unsent"), key, p)
-		json_put_bool(find_or_add(a, id_of(key), p, now), "active", true);
+		json_put_bool(find_or_add(a, alerts_id(key), p, now), "active", true);
 }
 
 void alerts_reset(struct alerts *a)

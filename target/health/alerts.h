@@ -53,6 +53,8 @@ void alerts_reset(struct alerts *a);
 json_t *alerts_save(const struct alerts *a);
 void alerts_restore(struct alerts *a, const json_t *document, int64_t now);
 
+/* The ID in a problem's key. */
+const char *alerts_id(const char *key);
 /* By level, then by degree: 1 if a is worse, -1 if b is, else 0. NULL is no problem. */
 int alerts_compare(const json_t *a, const json_t *b);
 /* A new object with the worst of these problems for each ID. */

@@ -12,6 +12,7 @@
 #include "target/base/health.h"
 #include "target/base/job.h"
 #include "target/base/json.h"
+#include "target/health/alerts.h"
 #include "target/log/log.h"
 #include "target/state/state_json.h"
 
@@ -24,7 +25,7 @@ static bool loaded;
 
 /* The objects are indexed by the ID of a stage, and share nothing with any status. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-/* It also has a problem under id_of(), so that the next stage inherits its times. */
+/* It also has a problem under alerts_id(), so that the next stage inherits its times. */
 static json_t *present;	     /* "since", "acknowledged", and "seen_ns" on the monotonic clock */
 static json_t *acknowledged; /* as in the file */
 static json_t *awaited;	     /* acknowledgements from the file whose problem has not returned yet */
@@ -129,15 +130,10 @@ void problems_start(const char *state_dir, uint64_t now_ns)
 
 /* ---- the list -------------------------------------------------------------------------------- */
 
-static const char *id_of(const json_t *problem)
-{
-	return strchrnul(json_get_text(problem, "key"), '/');
-}
-
 /* Completes a problem, and records it in `next`. Returns false within its grace period. */
 static bool annotate(json_t *p, json_t *next, uint64_t now_ns)
 {
-	const char *id = id_of(p);
+	const char *id = alerts_id(json_get_text(p, "key"));
 	const struct health_stage stage = health_stage_of(p);
 	const json_t *ack = json_object_get(acknowledged, stage.id),
 		     *last = json_object_get(present, id);
