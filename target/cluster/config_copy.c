@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/json.h"
 #include "target/cluster/announce.h"
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/shared_config.h"
@@ -18,6 +19,7 @@
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static json_t *_Atomic loaded; /* only its presence is tested without the lock */
+static struct config *parsed;  /* the own file with the copy, for notifications; or NULL */
 static atomic_int store_error;
 
 static void copy_path(const struct config *cfg, const char *suffix, char path[PATH_MAX])
@@ -59,13 +61,54 @@ static void loaded_set(json_t *document)
 	cluster_announce(ANNOUNCE_COPY, generation);
 }
 
+static void copy_parse(const struct config *cfg, json_t *document)
+{
+	struct config_text text = cfg->text;
+	struct config *result = NULL;
+	char *errors = NULL;
+	size_t len;
+	FILE *f = open_memstream(&errors, &len);
+
+	text.shared = document;
+	if (f) {
+		result = config_load_text(cfg->file, &text, 0, f);
+		(void)fclose(f);
+	}
+	if (!result)
+		log_warn("event=config_copy error=%s msg=\"no notifications until Ceph answers\"",
+			 LOG_Q(errors ?: ""));
+	free(errors);
+	pthread_mutex_lock(&lock);
+	parsed = result;
+	pthread_mutex_unlock(&lock);
+}
+
 void config_copy_load(const struct config *cfg)
 {
 	char path[PATH_MAX];
+	json_t *document;
 
+	if (cfg->text.shared || cfg->ntargets)
+		return;
 	copy_path(cfg, "", path);
-	if (!cfg->text.shared && !cfg->ntargets)
-		loaded_set(copy_read(path));
+	document = copy_read(path);
+	if (strstr(json_get_text(document, "text"), "notifications"))
+		copy_parse(cfg, document);
+	loaded_set(document);
+}
+
+struct config *shared_config_for_alerts(const struct config *now)
+{
+	struct config *cfg;
+
+	pthread_mutex_lock(&lock);
+	if (parsed && (now->text.shared || now->ntargets)) {
+		config_free(parsed);
+		parsed = NULL;
+	}
+	cfg = config_share(parsed ?: now);
+	pthread_mutex_unlock(&lock);
+	return cfg;
 }
 
 void config_copy_applied(const struct config *cfg)

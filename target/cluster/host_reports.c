@@ -38,7 +38,7 @@ static json_t *own_sessions;
 static uint64_t own_changes = 1; /* atomic */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static json_t *own_notes, *own_failing;
+static json_t *own_notes, *own_failing, *own_alerts;
 static struct report reports[GATEWAYS_MAX]; /* of the live others; only the thread changes them */
 static unsigned nreports;
 
@@ -103,6 +103,11 @@ void cluster_failing_luns(json_t *names)
 	own_replace(&own_failing, names);
 }
 
+void cluster_alerts_note(json_t *note)
+{
+	own_replace(&own_alerts, note);
+}
+
 /* With the lock. */
 static void member_add_own(struct cluster_member *m)
 {
@@ -111,12 +116,13 @@ static void member_add_own(struct cluster_member *m)
 	pthread_mutex_unlock(&sessions_lock);
 	m->notes = json_incref(own_notes);
 	m->failing = json_incref(own_failing);
+	m->alerts = json_incref(own_alerts);
 }
 
 /* NULL without memory. */
 static char *own_report_text(void)
 {
-	static const char *const omitted[] = { "notes", "sessions", "failing" };
+	static const char *const omitted[] = { "alerts", "notes", "sessions", "failing" };
 	struct cluster_member own = { .self = true };
 	json_t *body;
 	char *text;
@@ -124,8 +130,9 @@ static char *own_report_text(void)
 	pthread_mutex_lock(&lock);
 	member_add_own(&own);
 	pthread_mutex_unlock(&lock);
-	body = json_pack("{s:i, s:O, s:O*, s:O*}", "version", VERSION, "sessions", own.sessions,
-			 "notes", own.notes, "failing", own.failing);
+	body = json_pack("{s:i, s:O, s:O*, s:O*, s:O*}", "version", VERSION, "sessions",
+			 own.sessions, "notes", own.notes, "failing", own.failing, "alerts",
+			 own.alerts);
 	text = json_dumps(body, JSON_COMPACT);
 	for (size_t i = 0;
 	     text && strlen(text) > REPORT_MAX && i < sizeof(omitted) / sizeof(omitted[0]); i++) {
@@ -240,6 +247,7 @@ static void member_add_report(struct cluster_member *m)
 		m->sessions = json_incref(json_object_get(r->body, "sessions"));
 		m->notes = json_incref(json_object_get(r->body, "notes"));
 		m->failing = json_incref(json_object_get(r->body, "failing"));
+		m->alerts = json_incref(json_object_get(r->body, "alerts"));
 	} else {
 		m->sessions = json_object();
 	}
@@ -276,6 +284,7 @@ void cluster_members_free(struct cluster_member *members, unsigned n)
 	for (const struct cluster_member *m = members; m < members + n; m++) {
 		json_decref(m->notes);
 		json_decref(m->failing);
+		json_decref(m->alerts);
 		if (m->self) {
 			pthread_mutex_lock(&sessions_lock);
 			json_decref(m->sessions);

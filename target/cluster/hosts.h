@@ -22,6 +22,8 @@ void cluster_session(const char *target, const char *initiator, uint16_t group, 
 void cluster_hosts_note(json_t *notes);
 /* Likewise an array with the names of the LUNs that are served here, but in a critical state. */
 void cluster_failing_luns(json_t *names);
+/* Likewise the note of health/cluster_alerts.h. */
+void cluster_alerts_note(json_t *note);
 
 enum member_state { MEMBER_ALIVE, MEMBER_MAINTENANCE, MEMBER_DEAD, MEMBER_STOPPED };
 enum { MEMBERS_MAX = 2 * GATEWAYS_MAX };
@@ -35,7 +37,7 @@ struct cluster_member {
 	 * is dead or stopped. NULL: unknown, as for version 0.4.0. Read-only, like the notes.
 	 */
 	json_t *sessions;
-	json_t *notes, *failing; /* or NULL */
+	json_t *notes, *failing, *alerts; /* or NULL */
 };
 /* Copies the gateways, this one too once it has joined, and returns how many. */
 unsigned cluster_members(struct cluster_member out[MEMBERS_MAX]);

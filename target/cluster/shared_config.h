@@ -58,6 +58,11 @@ int shared_config_keep_error(void); /* its last result */
 bool shared_config_awaited(void);
 /* Returns a new copy of now's document, or else of the stored one; or NULL. */
 json_t *shared_config_copy(const struct config *now);
+/*
+ * Returns a share of the configuration with the section `notifications`: `now`, or the stored copy
+ * while `now` has nothing from Ceph. It must not be served.
+ */
+struct config *shared_config_for_alerts(const struct config *now);
 /* Whether other live gateways have a later generation. Then names the one with the latest. */
 bool shared_config_newer_copy(uint64_t generation, char gateway[GATEWAY_NAME_MAX + 1]);
 

@@ -222,6 +222,37 @@ static json_t *ask_all(json_t *request, const struct control_route *r)
 	return answer;
 }
 
+json_t *control_ask_others(const struct control_request *rq, json_t *request)
+{
+	uint64_t until = reactor_now_ms() + READ_MS;
+	struct remote_call calls[GATEWAYS_MAX];
+	struct cluster_status s;
+	json_t *results;
+	unsigned n = 0;
+
+	if (!cluster_on() || rq->who->uid == CONTROL_GATEWAY_UID) {
+		json_decref(request);
+		return NULL;
+	}
+	cluster_status(&s);
+	results = json_object();
+	for (unsigned i = 0; i < s.nstopped; i++)
+		json_put_string(results, s.stopped[i].name, NULL);
+	for (const struct peer *p = s.rules.peers; p < s.rules.peers + s.rules.n; p++)
+		if (strcmp(p->g.name, s.rules.me) != 0)
+			calls[n++] = (struct remote_call){ .to = p->g };
+	if (s.fresh)
+		remote_ask(calls, n, request, rq->cmd->route.changes, control_job_until, &until);
+	for (const struct remote_call *c = calls; c < calls + n; c++) {
+		json_object_set(results, c->to.name,
+				is_ok(c->answer) ? json_object_get(c->answer, "result")
+						 : json_null());
+		json_decref(c->answer);
+	}
+	json_decref(request);
+	return results;
+}
+
 /* ---- requests -------------------------------------------------------------------------------- */
 
 static json_t *forward(struct control_request *rq)

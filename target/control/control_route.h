@@ -14,6 +14,12 @@
  * from a gateway, and none that gateways send. The control thread.
  */
 json_t *control_route_choose(struct control_request *rq);
+/*
+ * For commands with TO_PEERS that answer by themselves. Returns a new object with the result of
+ * each other gateway by name, or null for one without. NULL: this is no gateway, or the request is
+ * from one. Takes over `request`. A job, outside its visit.
+ */
+json_t *control_ask_others(const struct control_request *rq, json_t *request);
 /* Marks an error that another gateway's answer overrides, because it may have the job. */
 json_t *control_not_here(const struct control_request *rq, json_t *error);
 

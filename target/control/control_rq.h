@@ -58,7 +58,7 @@ struct control_arg {
 struct control_route {
 	enum {
 		TO_SELF,
-		TO_PEERS, /* only control_shared.c sends it, to all */
+		TO_PEERS, /* its handler or control_shared.c sends it to all */
 		/* Without a LUN to all gateways, and each LUN's entry is that of its owner. */
 		TO_OWNER,
 		TO_SERVING_OWNER, /* the same, but it waits until an owner serves the LUN */
@@ -125,6 +125,7 @@ json_t *control_session_list(struct control_request *rq);
 json_t *control_session_close(struct control_request *rq);
 
 /* control_problem.c */
+json_t *control_history(struct control_request *rq);
 json_t *control_problem_ack(struct control_request *rq);
 json_t *control_problem_unack(struct control_request *rq);
 

@@ -440,6 +440,27 @@ static void warn_of_failing_luns(json_t *list)
 	cluster_members_free(members, n);
 }
 
+/* Nobody hears of such a gateway's own problems. */
+static void warn_of_failing_notifications(json_t *list)
+{
+	struct cluster_member members[MEMBERS_MAX];
+	const unsigned n = cluster_members(members);
+	bool fails_here = false;
+	char text[1024];
+
+	for (const struct cluster_member *m = members; m < members + n; m++)
+		fails_here |= m->self && json_object_get(m->alerts, "failure");
+	for (const struct cluster_member *m = members; !fails_here && m < members + n; m++) {
+		if (!json_object_get(m->alerts, "failure"))
+			continue;
+		snprintf(text, sizeof(text), "gateway %.*s cannot report its problems: %s",
+			 GATEWAY_NAME_MAX, m->g.name, json_get_text(m->alerts, "failure"));
+		warn(list, "gateway_notify", m->g.name, "warning", text,
+		     "run 'holdfast status' and 'holdfast notify test' on that gateway");
+	}
+	cluster_members_free(members, n);
+}
+
 unsigned query_cluster_publish(void)
 {
 	struct query_lu *lus;
@@ -538,8 +559,10 @@ static json_t *warnings_json(const struct listing *l)
 	warn_of_luns(list, "luns_without_standby", "warning", "no other gateway could take over",
 		     l->single,
 		     "add the LUN to the configurations of the others, with the same values");
-	if (!is_old(s))
+	if (!is_old(s)) {
 		warn_of_failing_luns(list);
+		warn_of_failing_notifications(list);
+	}
 	differences_report(warn_of_difference, list);
 	warn_of_groups(list);
 	warn_of_numbers(list);

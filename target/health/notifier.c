@@ -11,9 +11,13 @@
 
 #include "target/base/job.h"
 #include "target/base/json.h"
-#include "target/health/alerts.h"
+#include "target/cluster/admin.h"
+#include "target/cluster/hosts.h"
+#include "target/cluster/shared_config.h"
+#include "target/health/cluster_alerts.h"
 #include "target/health/incidents.h"
 #include "target/health/notify_send.h"
+#include "target/health/problems.h"
 #include "target/health/timeline.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
@@ -55,8 +59,9 @@ static struct notifier {
 	enum notify_channel channel;
 	const char *file_name;
 	struct alerts alerts;
-	struct delivery *delivery; /* or NULL */
-	struct file_job *file;	   /* or NULL */
+	struct cluster_alerts cluster; /* `channel` is NULL unless gateways share this one */
+	struct delivery *delivery;     /* or NULL */
+	struct file_job *file;	       /* or NULL */
 	bool unsaved;
 	int64_t not_before; /* 0: there was no poll with this channel yet */
 	int64_t incidents_not_before;
@@ -67,6 +72,7 @@ static struct notifier {
 			       { NOTIFY_WEBHOOK, "notified-webhook.json" },
 			       { HEARTBEAT } };
 
+static struct alert_peers peers; /* during a poll */
 static atomic_bool stopped;
 static pthread_mutex_t failure_lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -74,6 +80,20 @@ static bool is_configured(const struct config *cfg, enum notify_channel channel)
 {
 	return cfg && (channel == HEARTBEAT ? *cfg->notifications.heartbeat
 					    : notify_is_configured(cfg, channel));
+}
+
+/* A share of the configuration for a channel; NULL if it has none. now may be NULL. */
+static struct config *config_of(const struct config *now, enum notify_channel channel)
+{
+	struct config *cfg;
+
+	if (!now)
+		return NULL;
+	cfg = channel == NOTIFY_COMMAND ? config_share(now) : shared_config_for_alerts(now);
+	if (is_configured(cfg, channel))
+		return cfg;
+	config_free(cfg);
+	return NULL;
 }
 
 static void failure_set(struct notifier *n, const char *text)
@@ -226,6 +246,8 @@ static void message_ended(struct notifier *n, struct delivery *d, int64_t now)
 	} else {
 		log_info("event=notify state=%s channel=%s msg=%s", d->state,
 			 notify_channel_names[n->channel], LOG_Q(d->message.summary));
+		if (d->active && n->cluster.channel)
+			cluster_alerts_sent(&n->cluster, &n->alerts, &peers, d->active);
 		if (d->active)
 			alerts_delivered(&n->alerts, d->active, now);
 		d->active = NULL;
@@ -261,9 +283,12 @@ json_t *notifier_test(const struct config *cfg, void (*alive)(void), struct snap
 
 	*e->text = '\0';
 	for (unsigned i = 0; i <= HEARTBEAT; i++) {
-		if (!is_configured(cfg, i))
+		struct config *used = config_of(cfg, i);
+
+		if (!used)
 			continue;
-		all[i] = delivery_start(cfg, i, NULL, NULL);
+		all[i] = delivery_start(used, i, NULL, NULL);
+		config_free(used);
 		if (!all[i])
 			snapshot_fail(e, -ENOMEM, "internal", NULL, "out of memory");
 	}
@@ -284,6 +309,45 @@ json_t *notifier_test(const struct config *cfg, void (*alive)(void), struct snap
 	return NULL;
 }
 
+/* ---- other gateways -------------------------------------------------------------------------- */
+
+static void peers_read(const struct config *cfg)
+{
+	struct cluster_member members[MEMBERS_MAX];
+	const unsigned n = cluster_members(members);
+	struct cluster_status s;
+
+	cluster_status(&s);
+	peers = (struct alert_peers){ cfg->cluster.gateway, s.fresh ? json_object() : NULL,
+				      s.rules.clock, (uint64_t)time(NULL) };
+	for (const struct cluster_member *m = members; s.fresh && m < members + n; m++) {
+		if (m->self || !m->alerts)
+			continue;
+		json_object_set_new(peers.notes, m->g.name, json_deep_copy(m->alerts));
+		problems_inherit(json_object_get(m->alerts, "acknowledged"));
+	}
+	cluster_members_free(members, n);
+}
+
+static void note_publish(const struct config *cfg)
+{
+	json_t *note = json_pack("{s:o}", "acknowledged", problems_shared_acknowledgements());
+	const char *failure = NULL;
+	bool works = false;
+
+	for (const struct notifier *n = notifiers; n < notifiers + NOTIFY_CHANNELS; n++) {
+		works |= is_configured(cfg, n->channel) && !*n->failure;
+		failure = *n->failure ? n->failure : failure;
+		if (n->cluster.channel)
+			json_object_set_new(note, n->cluster.channel,
+					    json_pack("{s:b, s:o*}", "works", !*n->failure, "told",
+						      json_deep_copy(n->cluster.told)));
+	}
+	if (failure && !works)
+		json_object_set_new(note, "failure", json_text(failure));
+	cluster_alerts_note(note);
+}
+
 /* ---- polling --------------------------------------------------------------------------------- */
 
 /* Tests shorten all times but the command's limit. */
@@ -302,7 +366,15 @@ static bool update_alerts(struct notifier *n, json_t *status, int64_t now)
 	for (size_t i = json_array_size(problems); *n->failure && i--;)
 		if (!strcmp(json_get_text(json_array_get(problems, i), "kind"), "notify"))
 			json_array_remove(problems, i);
-	due = problems && alerts_update(&n->alerts, problems, now);
+	if (problems && n->cluster.channel) {
+		json_t *before = json_copy(n->alerts.delivered);
+
+		due = cluster_alerts_update(&n->cluster, &n->alerts, &peers, problems, now);
+		n->unsaved |= n->alerts.delivered && !json_equal(before, n->alerts.delivered);
+		json_decref(before);
+	} else {
+		due = problems && alerts_update(&n->alerts, problems, now);
+	}
 	json_decref(problems);
 	return due;
 }
@@ -319,6 +391,9 @@ static void check_health(struct notifier *n, const struct config *cfg, json_t *s
 	/* In a crash loop, the pause after the start would never end. */
 	if (now == ALERT_RAISE_S + POLL_S && timeline_crashed())
 		n->not_before = now;
+	/* Each gateway's own file has its command. */
+	if (cfg->text.shared && n->channel != NOTIFY_COMMAND)
+		n->cluster.channel = notify_channel_names[n->channel];
 	due = update_alerts(n, status, now);
 	if (n->delivery)
 		return;
@@ -328,6 +403,24 @@ static void check_health(struct notifier *n, const struct config *cfg, json_t *s
 	else if ((due || (*n->failure && !incidents)) && now >= n->not_before)
 		n->delivery = delivery_start(cfg, n->channel, &n->alerts, NULL);
 	json_decref(incidents);
+}
+
+/* The channel is not configured. */
+static void channel_reset(struct notifier *n, const struct config *cfg)
+{
+	n->unsaved |= n->file_name && (n->alerts.delivered || *n->failure);
+	n->failures = 0;
+	alerts_reset(&n->alerts);
+	json_decref(n->cluster.told);
+	n->cluster = (struct cluster_alerts){ NULL };
+	failure_set(n, "");
+	/* Incidents were kept for it while the shared configuration was unknown. */
+	if (cfg && cfg->text.shared && n->channel != HEARTBEAT) {
+		json_t *incidents = incidents_due(n->channel, time(NULL));
+
+		timeline_notified(n->channel, incidents);
+		json_decref(incidents);
+	}
 }
 
 unsigned notifier_poll(json_t *(*status)(uint64_t uptime_ms))
@@ -341,24 +434,31 @@ unsigned notifier_poll(json_t *(*status)(uint64_t uptime_ms))
 	visit_begin(&visit);
 	cfg = daemon_cfg();
 	incidents_configure(cfg);
+	if (cfg && cluster_on())
+		peers_read(cfg);
 	for (struct notifier *n = notifiers; n <= notifiers + HEARTBEAT; n++) {
+		struct config *used;
+
 		delivery_poll(n, now, 0);
 		file_poll(n, now);
 		if (atomic_load(&stopped))
 			continue;
-		if (!is_configured(cfg, n->channel)) {
-			n->unsaved |= n->file_name && (n->alerts.delivered || *n->failure);
-			n->failures = 0;
-			alerts_reset(&n->alerts);
-			failure_set(n, "");
+		used = config_of(cfg, n->channel);
+		if (!used) {
+			channel_reset(n, cfg);
 		} else if (n->channel != HEARTBEAT) {
 			current = current ?: status(0);
-			check_health(n, cfg, current, now);
+			check_health(n, used, current, now);
 		} else if (!n->delivery && now >= n->not_before) {
 			n->not_before = now + PAUSE_S;
-			n->delivery = delivery_start(cfg, HEARTBEAT, NULL, NULL);
+			n->delivery = delivery_start(used, HEARTBEAT, NULL, NULL);
 		}
+		config_free(used);
 	}
+	if (cfg && cfg->text.shared)
+		note_publish(cfg);
+	json_decref(peers.notes);
+	peers.notes = NULL;
 	timeline_observe(current);
 	json_decref(current);
 	visit_end(&visit);

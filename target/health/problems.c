@@ -12,7 +12,7 @@
 #include "target/base/health.h"
 #include "target/base/job.h"
 #include "target/base/json.h"
-#include "target/health/alerts.h"
+#include "target/health/cluster_alerts.h"
 #include "target/log/log.h"
 #include "target/state/state_json.h"
 
@@ -30,27 +30,35 @@ static json_t *present;	     /* "since", "acknowledged", and "seen_ns" on the mo
 static json_t *acknowledged; /* as in the file */
 static json_t *awaited;	     /* acknowledgements from the file whose problem has not returned yet */
 static uint64_t started_ns, updated_ns;
-static bool unsaved;
+static bool unsaved, inherited;
 static char metrics_failure[512];
 
 /* ---- the file -------------------------------------------------------------------------------- */
 
+/* With the lock. */
+static void await_problems(json_t *records)
+{
+	const json_t *record;
+	const char *id;
+
+	json_object_foreach(records, id, record) {
+		if (json_object_get(acknowledged, id))
+			continue;
+		json_object_set_new(acknowledged, id, json_deep_copy(record));
+		json_put_bool(awaited, id, true);
+	}
+}
+
 static void load(void)
 {
-	json_t *document, *record;
+	json_t *document;
 	const int err = state_json_load(path, "version", 1, &document);
-	const char *id;
 
 	if (err && err != -ENOENT)
 		log_warn("event=problems path=%s msg=\"it %s, so no problem is acknowledged\"",
 			 LOG_Q(path), state_json_problem(err));
 	pthread_mutex_lock(&lock);
-	json_object_foreach(json_object_get(document, "problems"), id, record) {
-		if (json_object_get(acknowledged, id))
-			continue;
-		json_object_set(acknowledged, id, record);
-		json_put_bool(awaited, id, true);
-	}
+	await_problems(json_object_get(document, "problems"));
 	json_decref(document);
 	pthread_mutex_unlock(&lock);
 	loaded = true;
@@ -122,7 +130,7 @@ void problems_start(const char *state_dir, uint64_t now_ns)
 	replace(&acknowledged, json_object());
 	replace(&awaited, json_object());
 	started_ns = updated_ns = now_ns;
-	loaded = unsaved = false;
+	loaded = unsaved = inherited = false;
 	pthread_mutex_unlock(&lock);
 	pthread_mutex_unlock(&file_lock);
 	save_in_background(LOAD_MS);
@@ -243,6 +251,35 @@ void problems_acknowledge(json_t *problem, bool on)
 					      (json_int_t)stage.degree, "since",
 					      (json_int_t)json_get_int(record, "since")));
 	json_put_bool(problem, "acknowledged", json_object_get(acknowledged, id));
-	unsaved = true;
+	unsaved = inherited = true;
 	pthread_mutex_unlock(&lock);
+}
+
+json_t *problems_shared_acknowledgements(void)
+{
+	json_t *records = json_object(), *record;
+	const char *id;
+
+	pthread_mutex_lock(&lock);
+	json_object_foreach(acknowledged, id, record)
+		if (cluster_alerts_shares(id) && !json_object_get(awaited, id))
+			json_object_set_new(records, id, json_deep_copy(record));
+	pthread_mutex_unlock(&lock);
+	return records;
+}
+
+void problems_inherit(json_t *records)
+{
+	bool takes;
+
+	pthread_mutex_lock(&lock);
+	takes = !inherited && json_object_size(records) &&
+		updated_ns < started_ns + PROBLEMS_SETTLE_S * SECOND_NS;
+	if (takes) {
+		await_problems(records);
+		unsaved = inherited = true;
+	}
+	pthread_mutex_unlock(&lock);
+	if (takes)
+		save_in_background(0);
 }

@@ -31,6 +31,14 @@ bool problems_publish(json_t *status, uint64_t begun_ns);
 void problems_acknowledge(json_t *problem, bool on);
 int problems_save(void); /* 0 or -errno */
 
+/* A new object like "problems" in the file, for the present problems of the cluster. */
+json_t *problems_shared_acknowledgements(void);
+/*
+ * Copies those of another gateway, which this one may have missed while it was off. Only the first
+ * ones within PROBLEMS_SETTLE_S count, and none after problems_acknowledge().
+ */
+void problems_inherit(json_t *records);
+
 /* Why the HTTP server does not listen; NULL: it does. It becomes "metrics" in the status. */
 void problems_set_metrics(const char *address, const char *why);
 
