@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "target/base/json.h"
+#include "target/config/config.h"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static bool configured[NOTIFY_CHANNELS];
@@ -20,9 +21,13 @@ static int64_t age(const json_t *entry, const char *member, int64_t now)
 
 void incidents_configure(const struct config *cfg)
 {
+	/* A gateway reports its crash before the next call brings the shared configuration. */
+	const bool unknown = cfg && cfg->cluster.name && !cfg->text.shared && !cfg->ntargets;
+
 	pthread_mutex_lock(&lock);
 	for (unsigned i = 0; i < NOTIFY_CHANNELS; i++)
-		configured[i] = cfg && notify_is_configured(cfg, i);
+		configured[i] =
+			(unknown && i != NOTIFY_COMMAND) || (cfg && notify_is_configured(cfg, i));
 	pthread_mutex_unlock(&lock);
 }
 
