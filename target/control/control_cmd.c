@@ -74,22 +74,6 @@ static json_t *cmd_problem_list(struct control_request *rq)
 	return control_answer(result);
 }
 
-static json_t *cmd_history(struct control_request *rq)
-{
-	const json_int_t since = control_number(rq, "since") ?: time(NULL) - 86400;
-	json_t *events = json_array();
-	int err;
-
-	visit_end(rq->visit); /* no LU must wait for a state_dir that hangs */
-	err = timeline_read(since > 0 ? (uint64_t)since : 0, events);
-	visit_begin(rq->visit);
-	if (!err)
-		return control_answer(json_pack("{s:o}", "events", events));
-	json_decref(events);
-	return control_error("failed", "check state_dir", "the history cannot be read: %s",
-			     strerror(-err));
-}
-
 static json_t *cmd_top(struct control_request *rq)
 {
 	return control_answer(query_top_json());
@@ -142,12 +126,12 @@ static const struct control_cmd cmds[] = {
 	{ "status", NULL, WAITS_NOT, cmd_status },
 	{ "top", NULL, WAITS_NOT, cmd_top },
 	{ "problem list", NULL, WAITS_NOT, cmd_problem_list },
-	{ "problem ack", ARGS(TEXT("kind", REQUIRED), TEXT("subject")), WAITS_STATE,
-	  control_problem_ack },
-	{ "problem unack", ARGS(TEXT("kind", REQUIRED), TEXT("subject")), WAITS_STATE,
-	  control_problem_unack },
+	{ "problem ack", ARGS(TEXT("kind", REQUIRED), TEXT("subject"), OBJECT("seen")), WAITS_STATE,
+	  control_problem_ack, .route = { TO_PEERS, .changes = true } },
+	{ "problem unack", ARGS(TEXT("kind", REQUIRED), TEXT("subject"), OBJECT("seen")),
+	  WAITS_STATE, control_problem_unack, .route = { TO_PEERS, .changes = true } },
 	{ "history", ARGS(NUMBER("since", .expected = "seconds since 1970, 1 or more")),
-	  WAITS_STATE, cmd_history },
+	  WAITS_STATE, control_history, .route = { TO_PEERS } },
 	{ "notify test", NULL, WAITS_DISKS, cmd_notify_test },
 	{ "target list", NULL, WAITS_NOT, control_target_list },
 	{ "target show", ARGS(TEXT("target")), WAITS_NOT, control_target_show },

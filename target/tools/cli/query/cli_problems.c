@@ -66,6 +66,17 @@ static void show_list(FILE *out, int indent, json_t *problems, uint64_t per_kind
 	json_decref(counts);
 }
 
+static void show_missing(FILE *out, json_t *result, const char *what)
+{
+	char text[CLI_CELL_MAX];
+	json_t *name;
+	size_t i;
+
+	json_array_foreach(cli_at(result, "missing"), i, name)
+		fprintf(out, "gateway %s: %s\n", cli_text(name, CLI_TEXT, text, sizeof(text)),
+			what);
+}
+
 void cli_show_problems(FILE *out, json_t *result)
 {
 	json_t *problems = cli_at(result, "problems");
@@ -73,6 +84,7 @@ void cli_show_problems(FILE *out, json_t *result)
 	if (!json_array_size(problems))
 		fputs("no problems\n", out);
 	show_list(out, 0, problems, UINT64_MAX);
+	show_missing(out, result, "not confirmed; if it runs, repeat this command there");
 }
 
 void cli_show_events(FILE *out, json_t *result)
@@ -86,10 +98,12 @@ void cli_show_events(FILE *out, json_t *result)
 	json_array_foreach(events, i, e) {
 		fprintf(out, "%s  %-8s", cli_text(cli_at(e, "time"), CLI_TIME, when, sizeof(when)),
 			cli_text(cli_at(e, "event"), CLI_TEXT, event, sizeof(event)));
+		put_member(out, "  ", e, "gateway");
 		put_member(out, "  ", e, "text");
 		put_member(out, ": ", e, "advice");
 		fputc('\n', out);
 	}
+	show_missing(out, result, "events are missing; run 'holdfast history' there");
 }
 
 void cli_show_health(FILE *out, json_t *status)
