@@ -497,11 +497,12 @@ takes *force*, *dry_run*, *no_snapshot*, *salvage*, *rehearsal*, *new_device* an
 *backup key* takes *min_age*, such as "1w".
 
 *problem list* returns *problems* as in *status*. *problem ack* and *problem unack* take *kind* and
-optionally *subject*, and return the matching ones.
+optionally *subject*, and return the matching ones. Gateways pass *seen* to each other.
 
 *history* takes *since* (seconds since 1970), and returns *events*, oldest first. Each has *time*, *event*
 (begin, worse, end, incident, start, upgrade, stop, config, job, witness or gap) and *text*; and *kind*,
-*subject*, *level* and *advice*, which may be null.
+*subject*, *level* and *advice*, which may be null. Gateways add *gateway*. Here and after an
+acknowledgement, *missing* lists the gateways without a complete answer.
 
 *notify test* takes no arguments, and lists the channels in *sent*. *initiator forget* can be limited to
 the numbers in *luns*. It returns *target*, *initiator*, *dry_run*, the freed *luns* and their *count*.

@@ -212,7 +212,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	Acknowledges the current problems of this kind, or those of one subject or host. They stay
 	visible, but do not count for *status --check*, notifications or the alert. That lasts over restarts,
 	upgrades and failovers, until the problem ends or gets worse; the daemon checks at least every
-	30 s. After a start, the problem has 10 minutes to return. Each gateway has its own list.
+	30 s. After a start, the problem has 10 minutes to return. A problem of the cluster is
+	acknowledged on all gateways.
 
 *problem unack* _KIND_ [_SUBJECT_]
 	Ends the acknowledgement.
@@ -221,7 +222,7 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	Lists the events of the last 24 hours, or since _TIME_ (as for *witness log*): problems, incidents,
 	starts and stops, configuration changes, owners of witness LUNs, and jobs other than successful
 	snapshots. Problems are checked every 30 s, or every 5 s with notifications. The last 10,000 to
-	20,000 records are kept. Each gateway has its own.
+	20,000 records are kept. A gateway adds the last 2,000 events of each other one that answers.
 
 *notify test*
 	Has the daemon send a test message on each configured channel, and a heartbeat.
