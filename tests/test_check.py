@@ -24,7 +24,8 @@ class Runner(unittest.TestCase):
 
     def run_table(self, lines, *args, ci=""):
         (self.dir / "jobs").write_text("\n".join(lines).replace("DIR", str(self.dir)) + "\n")
-        done = subprocess.run([sys.executable, check.__file__, "--table", self.dir / "jobs", "--build", self.dir, *args],
+        options = ["--table", self.dir / "jobs", "--build", self.dir, "--max-load", "inf"]
+        done = subprocess.run([sys.executable, check.__file__, *options, *args],
                               env=os.environ | {"CI": ci}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         return done.returncode, done.stdout.splitlines()
 
