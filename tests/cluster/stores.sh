@@ -40,6 +40,8 @@ zvol       scsi   2     256M kept   own   hung  ready     no_space  frees absent
 scsi_added scsi   1     32M  added  image -     -         -         -     ready
 scsi_other scsi   1     32M  other  image -     -         -         -     wrong_disk
 nvme_other nvme   1     32M  other  image -     -         -         -     wrong_disk'
+# The md arrays below these stores have the number of the boot and this digit. They lose their first disk when it fails a write.
+declare -A ARRAYS=([md1]=1 [md5]=2 [lvm_md10]=3 [xfs]=4)
 
 read -ra kernels <<<"${HF_KERNELS:-bookworm trixie}"
 declare -A cell=() lun=([elsewhere]=0 [witness]=0) pattern=()
@@ -162,6 +164,17 @@ others_work() {
 	done
 }
 
+# arrays_are [EVENT]: the last `status --check` has named the degraded arrays with their LUNs, and no others.
+arrays_are() {
+	local s want=''
+	for s in "${stores[@]}"; do
+		if [[ -n ${ARRAYS[$s]:-} && ${1:-}.${cell[$s.space]} == @(errors.*|full.image) ]]; then
+			want+="the RAID md$boot${ARRAYS[$s]} below LUN $s is degraded by 1 disk"$'\n'
+		fi
+	done
+	expect "degraded arrays" "$(grep -oP 'the RAID .*? disks?' "$HF_RUN/share/a/status.log" | sort -u)" "${want%?}"
+}
+
 # states_are [EVENT]: checks the state of each LUN, and the verdict of `status --check`. `slow` counts as ready: it is true for
 # minutes after a stall, and at any time on a busy machine.
 states_are() {
@@ -177,6 +190,7 @@ states_are() {
 	expect "LUNs in the status" $count ${#lun[@]}
 	[ -z "$wrong" ] || fail "$wrong"
 	[[ $critical${said:0:1} == @(00|01|12) ]] || fail "status --check: $(<"$HF_RUN/share/a/status.log")"
+	arrays_are "$@"
 }
 
 # during EVENT
