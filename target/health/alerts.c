@@ -12,6 +12,8 @@
 
 #include "target/base/json.h"
 
+enum { LUN_PART_MAX = 512 }; /* bytes */
+
 static bool flag(const json_t *alert, const char *member)
 {
 	return json_is_true(json_object_get(alert, member));
@@ -32,6 +34,15 @@ static json_t *problem_copy(const json_t *p)
 const char *alerts_id(const char *key)
 {
 	return strchr(key, '/') ?: key;
+}
+
+/* The beginning that the IDs of one LUN's states share. NULL for other problems. */
+static const char *lun_part(const char *id, char out[LUN_PART_MAX])
+{
+	if (strncmp(id, "/troubles/", strlen("/troubles/")) != 0)
+		return NULL;
+	(void)snprintf(out, LUN_PART_MAX, "%.*s", (int)(strrchr(id, '/') - id), id);
+	return out;
 }
 
 int alerts_compare(const json_t *a, const json_t *b)
@@ -68,52 +79,6 @@ static json_t *find_or_add(struct alerts *a, const char *key, const json_t *prob
 	return json_object_get(a->known, key);
 }
 
-/* Returns false if the problem can be forgotten. */
-static bool advance(json_t *alert, bool present, bool delivered, int64_t now)
-{
-	const int64_t doublings = number(alert, "doublings");
-	int64_t age;
-
-	if (present != flag(alert, "present")) {
-		json_put_bool(alert, "present", present);
-		json_put_int(alert, "since", (uint64_t)now);
-	}
-	age = now - number(alert, "since");
-	if (present) {
-		if (age >= ALERT_RAISE_S)
-			json_put_bool(alert, "active", true);
-		return true;
-	}
-	if (!flag(alert, "active"))
-		return delivered || (doublings && age < ALERT_FORGET_S);
-	if (delivered && age >= (int64_t)ALERT_CLEAR_S << doublings) {
-		json_put_bool(alert, "active", false);
-		json_put_int(alert, "doublings",
-			     (uint64_t)doublings + (doublings < ALERT_DOUBLINGS));
-	}
-	return true;
-}
-
-/* Another level or degree has to last as long as a beginning or an end. */
-static void follow(json_t *alert, const json_t *p, int64_t now)
-{
-	const int trend = flag(alert, "active") ? alerts_compare(p, alert) : 0;
-	const int64_t doublings = number(alert, "doublings");
-	const int64_t delay = trend > 0 ? ALERT_RAISE_S : (int64_t)ALERT_CLEAR_S << doublings;
-
-	if (trend != number(alert, "trend") || !flag(alert, "present")) {
-		json_object_set_new(alert, "trend", json_integer(trend));
-		json_put_int(alert, "trend_since", (uint64_t)now);
-	}
-	if (trend && now - number(alert, "trend_since") < delay)
-		return;
-	if (trend < 0 && doublings < ALERT_DOUBLINGS)
-		json_put_int(alert, "doublings", (uint64_t)doublings + 1);
-	json_object_update_new(alert, problem_copy(p));
-	json_put_string(alert, "advice", json_get_text(p, "advice"));
-	json_put_string(alert, "repair", json_get_text(p, "repair"));
-}
-
 /* In the order of a message. */
 enum change { NEW, WORSE, IMPROVED, RESOLVED, ACKNOWLEDGED, UNCHANGED, UNREPORTED };
 
@@ -128,9 +93,98 @@ static enum change change_of(const json_t *alert, const json_t *delivered)
 	return health_level(alert) < health_level(delivered) ? IMPROVED : UNCHANGED;
 }
 
+static bool is_unsent(const json_t *alert, const json_t *delivered)
+{
+	return change_of(alert, delivered) <= WORSE;
+}
+
+/* Errors at hosts have done their harm, however soon they end. */
+static int64_t raise_delay(const json_t *p)
+{
+	static const char *const kinds[] = { "lun_io_errors", "lun_failed", "lun_full",
+					     "lun_no_space" };
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		if (!strcmp(json_get_text(p, "kind"), kinds[i]))
+			return 0;
+	return ALERT_RAISE_S;
+}
+
+static void describe(json_t *to, const json_t *p)
+{
+	json_object_update_new(to, problem_copy(p));
+	json_put_string(to, "advice", json_get_text(p, "advice"));
+	json_put_string(to, "repair", json_get_text(p, "repair"));
+}
+
+/* p: NULL if it is absent. Returns false if the problem can be forgotten. */
+static bool advance(json_t *alert, const json_t *p, const json_t *delivered, int64_t now)
+{
+	const bool present = p;
+	const int64_t doublings = number(alert, "doublings");
+	int64_t age;
+
+	if (present != flag(alert, "present")) {
+		json_put_bool(alert, "present", present);
+		json_put_int(alert, "since", (uint64_t)now);
+	}
+	age = now - number(alert, "since");
+	if (present) {
+		if (age >= raise_delay(p))
+			json_put_bool(alert, "active", true);
+		return true;
+	}
+	if (!flag(alert, "active"))
+		return delivered || (doublings && age < ALERT_FORGET_S);
+	if (!is_unsent(alert, delivered) && age >= (int64_t)ALERT_CLEAR_S << doublings) {
+		json_put_bool(alert, "active", false);
+		json_put_int(alert, "doublings",
+			     (uint64_t)doublings + (doublings < ALERT_DOUBLINGS));
+	}
+	return true;
+}
+
+/* Another level or degree has to last as long as a beginning or an end. */
+static void follow(json_t *alert, const json_t *p, const json_t *delivered, int64_t now)
+{
+	const int trend = flag(alert, "active") ? alerts_compare(p, alert) : 0;
+	const int64_t doublings = number(alert, "doublings");
+	const int64_t delay = trend > 0 ? raise_delay(p) : (int64_t)ALERT_CLEAR_S << doublings;
+
+	if (trend != number(alert, "trend") || !flag(alert, "present")) {
+		json_object_set_new(alert, "trend", json_integer(trend));
+		json_put_int(alert, "trend_since", (uint64_t)now);
+	}
+	if (trend && now - number(alert, "trend_since") < delay)
+		return;
+	if (trend < 0 && is_unsent(alert, delivered))
+		return;
+	if (trend < 0 && doublings < ALERT_DOUBLINGS)
+		json_put_int(alert, "doublings", (uint64_t)doublings + 1);
+	describe(alert, p);
+}
+
+/* Notes whether the unsent problems have changed, other than in their texts. */
+static void track_unsent(struct alerts *a)
+{
+	json_t *unsent = json_object(), *p;
+	const char *key;
+
+	json_object_foreach(a->known, key, p) {
+		if (!is_unsent(p, json_object_get(a->delivered, key)))
+			continue;
+		a->unsaved |= alerts_compare(p, json_object_get(a->unsent, key)) != 0;
+		json_object_set_new(unsent, key, problem_copy(p));
+	}
+	a->unsaved |= json_object_size(unsent) != json_object_size(a->unsent);
+	json_decref(a->unsent);
+	a->unsent = unsent;
+}
+
 bool alerts_update(struct alerts *a, json_t *problems, int64_t now)
 {
-	json_t *present = alerts_by_id(problems), *p;
+	json_t *present = alerts_by_id(problems), *critical_luns = json_object(), *p;
+	char lun[LUN_PART_MAX];
 	const char *key;
 	bool due = false;
 	void *next;
@@ -138,10 +192,12 @@ bool alerts_update(struct alerts *a, json_t *problems, int64_t now)
 	json_object_foreach_safe(present, next, key, p) {
 		json_t *alert = find_or_add(a, key, p, now);
 
+		if (health_level(p) == HEALTH_CRITICAL && lun_part(key, lun))
+			json_put_bool(critical_luns, lun, true);
 		/* It got worse before the acknowledgement was reported. */
 		if (health_acknowledged(alert) && json_object_get(a->delivered, key))
 			json_put_bool(alert, "active", true);
-		follow(alert, p, now);
+		follow(alert, p, json_object_get(a->delivered, key), now);
 		json_put_bool(alert, "acknowledged", health_acknowledged(p));
 		if (health_acknowledged(p)) {
 			json_put_bool(alert, "active", false);
@@ -151,6 +207,9 @@ bool alerts_update(struct alerts *a, json_t *problems, int64_t now)
 	json_object_foreach_safe(a->known, next, key, p) {
 		json_t *delivered = json_object_get(a->delivered, key);
 
+		/* A LUN shows only its worst state, so the others need not have ended. */
+		if (!flag(p, "present") && lun_part(key, lun) && flag(critical_luns, lun))
+			json_put_int(p, "since", (uint64_t)now);
 		if (!advance(p, json_object_get(present, key), delivered, now))
 			json_object_del(a->known, key);
 		else if (change_of(p, delivered) < UNCHANGED)
@@ -159,6 +218,8 @@ bool alerts_update(struct alerts *a, json_t *problems, int64_t now)
 			json_object_update_new(delivered, problem_copy(p));
 	}
 	json_decref(present);
+	json_decref(critical_luns);
+	track_unsent(a);
 	return due;
 }
 
@@ -166,8 +227,10 @@ bool alerts_update(struct alerts *a, json_t *problems, int64_t now)
 static void put_stored(json_t *all, const char *id, const json_t *p)
 {
 	json_t *key = json_sprintf("%s%s", *id == '/' ? health_name(health_level(p)) : "", id);
+	json_t *stored = json_object();
 
-	json_object_set_new(all, json_string_value(key), problem_copy(p));
+	describe(stored, p);
+	json_object_set_new(all, json_string_value(key), stored);
 	json_decref(key);
 }
 
@@ -204,25 +267,40 @@ json_t *alerts_save(const struct alerts *a)
 	json_object_foreach(a->delivered, key, p)
 		put_stored(delivered, key, p);
 	json_object_foreach(a->known, key, p)
-		if (change_of(p, json_object_get(a->delivered, key)) == NEW)
+		if (is_unsent(p, json_object_get(a->delivered, key)))
 			put_stored(unsent, key, p);
 	return json_pack("{s:i, s:o, s:o}", "version", 1, "problems", delivered, "unsent", unsent);
 }
 
-void alerts_restore(struct alerts *a, const json_t *document, int64_t now)
+/* Updates may have come first, and have seen an earlier stage. */
+static void restore_active(struct alerts *a, json_t *stored, int64_t now)
 {
 	const char *key;
 	json_t *p;
 
-	alerts_delivered(a, json_deep_copy(json_object_get(document, "problems")), now);
-	json_object_foreach(json_object_get(document, "unsent"), key, p)
-		json_put_bool(find_or_add(a, alerts_id(key), p, now), "active", true);
+	json_object_foreach(stored, key, p) {
+		json_t *alert = find_or_add(a, alerts_id(key), p, now);
+
+		if (alerts_compare(p, alert) >= 0)
+			describe(alert, p);
+		json_put_bool(alert, "active", true);
+	}
+}
+
+void alerts_restore(struct alerts *a, const json_t *document, int64_t now)
+{
+	if (!a->delivered) {
+		alerts_delivered(a, json_deep_copy(json_object_get(document, "problems")), now);
+		restore_active(a, a->delivered, now);
+	}
+	restore_active(a, json_object_get(document, "unsent"), now);
 }
 
 void alerts_reset(struct alerts *a)
 {
 	json_decref(a->known);
 	json_decref(a->delivered);
+	json_decref(a->unsent);
 	*a = (struct alerts){ 0 };
 }
 
@@ -243,6 +321,13 @@ static void put_member(FILE *f, const json_t *p, const char *member)
 		(void)fprintf(f, "  %s: %s\n", member, json_get_text(p, member));
 }
 
+static const char *remark(const json_t *alert)
+{
+	if (!flag(alert, "present"))
+		return " (absent at the last check)";
+	return number(alert, "trend") < 0 ? " (less severe at the last check)" : "";
+}
+
 /* Lists the problems with this change. Returns the worst, or NULL. */
 static const json_t *put_section(FILE *f, const struct alerts *a, enum change change)
 {
@@ -257,7 +342,7 @@ static const json_t *put_section(FILE *f, const struct alerts *a, enum change ch
 		if (!worst)
 			(void)fprintf(f, "\n%s:\n", changes[change].title);
 		(void)fprintf(f, "%s: %s%s\n", health_name(health_level(p)), health_text(p),
-			      active && !flag(p, "present") ? " (absent at the last check)" : "");
+			      active ? remark(p) : "");
 		if (active) {
 			put_member(f, p, "advice");
 			put_member(f, p, "repair");

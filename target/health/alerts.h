@@ -3,11 +3,12 @@
  * Decides which problems (base/health.h) are notified, and words the message. No I/O and no clock;
  * times are seconds. One thread.
  *
- * A problem becomes active when it has lasted ALERT_RAISE_S. It stays active until it has been
- * delivered, and absent for ALERT_CLEAR_S. That time doubles, up to ALERT_DOUBLINGS times, whenever
- * the problem returns within ALERT_FORGET_S. A message is due while the active problems differ from
- * the delivered ones. An acknowledged problem is never active. A problem is identified by its ID,
- * the key from its first '/', so it stays the same problem at another level.
+ * A problem becomes active when it has lasted ALERT_RAISE_S, or at once if hosts get errors. It
+ * stays active until its worst stage has been delivered, and absent for ALERT_CLEAR_S. That time
+ * doubles, up to ALERT_DOUBLINGS times, whenever the problem returns within ALERT_FORGET_S. A
+ * message is due while the active problems differ from the delivered ones. An acknowledged problem
+ * is never active. A problem is identified by its ID, the key from its first '/', so it stays the
+ * same problem at another level.
  */
 #ifndef TARGET_HEALTH_ALERTS_H
 #define TARGET_HEALTH_ALERTS_H
@@ -25,10 +26,12 @@ enum {
 	ALERT_SUMMARY_MAX = 240,
 };
 
-/* Both are objects with a problem for each ID. */
+/* The objects have a problem for each ID. */
 struct alerts {
 	json_t *known;	   /* with the members of alerts.c */
 	json_t *delivered; /* those of the last message that has arrived; or NULL */
+	json_t *unsent;	   /* the new and worse ones at the last update */
+	bool unsaved;	   /* those have changed; the caller clears it */
 };
 
 struct alert_message {

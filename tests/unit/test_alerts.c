@@ -110,6 +110,91 @@ static void test_worse_is_never_resolved(void)
 	CU_ASSERT_STRING_EQUAL(last.summary, "Holdfast WARNING on host: improved: nightly: full");
 }
 
-UNIT_MAIN("alerts", UNIT(test_worse_is_never_resolved), UNIT(test_short_problem),
-	  UNIT(test_figures_and_details), UNIT(test_end), UNIT(test_flapping),
-	  UNIT(test_problem_ends_before_delivery))
+/* The LUN has this state, or none, for some time. Returns whether a message is due then. */
+static bool lun_is(int64_t seconds, const char *state, const char *level)
+{
+	json_t *status = json_pack(
+		"{s:s, s:i, s:[o*]}", "state", "ready", "sessions_max", 9, "troubles",
+		state ? json_pack("{s:s, s:s, s:s, s:s, s:s}", "name", "data", "state", state,
+				  "state_text", state, "severity", level, "advice", "act")
+		      : NULL);
+	json_t *problems = health_problems(status);
+	bool due = false;
+
+	for (const int64_t end = now + seconds; now < end; now += 5)
+		due = alerts_update(&alerts, problems, now);
+	json_decref(problems);
+	json_decref(status);
+	return due;
+}
+
+static bool delivers(const char *text)
+{
+	free(last.body);
+	alerts_message(&alerts, "host", &last);
+	alerts_delivered(&alerts, alerts_active(&alerts), now);
+	return last.body && strstr(last.body, text);
+}
+
+/* The first update comes before the file is read. */
+static void restart(const char *warning)
+{
+	json_t *document = alerts_save(&alerts);
+
+	alerts_reset(&alerts);
+	lun_is(5, warning, "warning");
+	alerts_restore(&alerts, document, now);
+	json_decref(document);
+}
+
+static void test_short_errors_survive_a_restart(void)
+{
+	alerts_reset(&alerts);
+	CU_ASSERT(lun_is(5, "io_errors", "critical") && alerts.unsaved);
+	alerts.unsaved = false;
+	CU_ASSERT(lun_is(60, NULL, NULL) && !alerts.unsaved);
+	restart(NULL);
+	CU_ASSERT(lun_is(600, NULL, NULL));
+	CU_ASSERT(delivers(
+		"New:\nCRITICAL: data: io_errors (absent at the last check)\n  advice: act"));
+}
+
+static void test_worst_stage_outlasts_a_mail_outage(void)
+{
+	for (unsigned i = 0; i < 4; i++) {
+		const char *afterwards = i & 1 ? "nearly_full" : NULL;
+
+		alerts_reset(&alerts);
+		CU_ASSERT(lun_is(60, "nearly_full", "warning") && delivers("New:"));
+		lun_is(60, "full", "critical");
+		if (i & 2)
+			restart(afterwards);
+		CU_ASSERT(lun_is(3600, afterwards, "warning"));
+		CU_ASSERT(delivers("Worse:\nCRITICAL: data: full ("));
+		CU_ASSERT(lun_is(5, afterwards, "warning"));
+		CU_ASSERT(delivers(afterwards ? "Improved:" : "Resolved:"));
+	}
+}
+
+static void test_restart_repeats_no_stage(void)
+{
+	alerts_reset(&alerts);
+	CU_ASSERT(lun_is(60, "hung", "critical") && delivers("New:"));
+	restart("slow");
+	CU_ASSERT(!lun_is(60, "slow", "warning") && !lun_is(60, "hung", "critical"));
+}
+
+static void test_hidden_state_is_not_resolved(void)
+{
+	alerts_reset(&alerts);
+	CU_ASSERT(lun_is(60, "nearly_full", "warning") && delivers("New:"));
+	CU_ASSERT(lun_is(60, "failed", "critical") && delivers("New:"));
+	CU_ASSERT(!lun_is(3600, "failed", "critical"));
+	CU_ASSERT(lun_is(600, NULL, NULL) && delivers("Resolved:\nWARNING: data: nearly_full"));
+}
+
+UNIT_MAIN("alerts", UNIT(test_short_errors_survive_a_restart),
+	  UNIT(test_worst_stage_outlasts_a_mail_outage), UNIT(test_restart_repeats_no_stage),
+	  UNIT(test_hidden_state_is_not_resolved), UNIT(test_worse_is_never_resolved),
+	  UNIT(test_short_problem), UNIT(test_figures_and_details), UNIT(test_end),
+	  UNIT(test_flapping), UNIT(test_problem_ends_before_delivery))
