@@ -162,7 +162,7 @@ static void file_poll(struct notifier *n, int64_t now)
 	struct file_job *f = n->file;
 
 	if (f && job_wait(&f->job, 0)) {
-		if (f->job.run == file_load && !n->alerts.delivered && f->document)
+		if (f->job.run == file_load && f->document)
 			alerts_restore(&n->alerts, f->document, now);
 		job_put(&f->job);
 		n->file = NULL;
@@ -376,6 +376,10 @@ static bool update_alerts(struct notifier *n, json_t *status, int64_t now)
 		due = problems && alerts_update(&n->alerts, problems, now);
 	}
 	json_decref(problems);
+	/* Before the message, which may wait or hang until the daemon has ended. */
+	n->unsaved |= n->alerts.unsaved;
+	n->alerts.unsaved = false;
+	file_poll(n, now);
 	return due;
 }
 
@@ -408,7 +412,7 @@ static void check_health(struct notifier *n, const struct config *cfg, json_t *s
 /* The channel is not configured. */
 static void channel_reset(struct notifier *n, const struct config *cfg)
 {
-	n->unsaved |= n->file_name && (n->alerts.delivered || *n->failure);
+	n->unsaved |= n->file_name && (n->alerts.known || *n->failure);
 	n->failures = 0;
 	alerts_reset(&n->alerts);
 	json_decref(n->cluster.told);

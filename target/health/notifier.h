@@ -9,9 +9,10 @@
  *
  * notified.json in state_dir has the delivered problems, so that the next daemon does not repeat
  * them, and reports their end. Version 1: {"version": 1, "problems": {KEY: {"level": 1 or 2,
- * "degree": N, "text": TEXT}, ...}, "unsent": {the same for new ones whose message has failed}}.
- * "degree" and "unsent" may be absent. An unreadable file counts as empty. That file is the
- * command's; notified-mail.json and notified-webhook.json have the same format.
+ * "degree": N, "text": TEXT}, ...}, "unsent": {the same for new or worse ones that are due}}.
+ * "degree" and "unsent" may be absent, and a problem may have "advice" and "repair". An unreadable
+ * file counts as empty. That file is the command's; notified-mail.json and notified-webhook.json
+ * have the same format.
  */
 #ifndef TARGET_HEALTH_NOTIFIER_H
 #define TARGET_HEALTH_NOTIFIER_H
