@@ -106,9 +106,14 @@ struct journal *journal_open(const char *dir, const char *name)
 	for (unsigned i = 0; i < 2; i++) {
 		struct journal_segment s = { 0 };
 		struct sfile f;
-		int err = journal_file_open(&f, j->path, i, O_RDWR);
+		int err = journal_file_open(&f, j->path, i, O_RDWR) ?: journal_segment_look(&f, &s);
 
-		err = err ? err : journal_segment_look(&f, &s);
+		/* An unreadable file gets replaced, which a single error does not justify. */
+		if (err == -EIO) {
+			sfile_close(&f);
+			err = journal_file_open(&f, j->path, i, O_RDWR);
+			err = err ?: journal_segment_look(&f, &s);
+		}
 		if (err && err != -ENOENT)
 			log_warn("event=journal path=%s%u msg=\"cannot be read: %s\"", j->path, i,
 				 strerror(-err));
