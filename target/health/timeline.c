@@ -147,7 +147,7 @@ static void track_problem(const json_t *record)
 
 	if (is(record, "end"))
 		json_object_del(open_problems, key);
-	else if (is(record, "begin") || is(record, "worse"))
+	else if (is(record, "begin") || is(record, "worse") || is(record, "better"))
 		json_object_set_new(open_problems, key, json_deep_copy(record));
 }
 
@@ -164,6 +164,20 @@ static void record_problem(const char *event, const char *key, const json_t *p, 
 	append(record);
 }
 
+/* The event, or NULL. A lower degree alone is none, because free space may hover at a threshold. */
+static const char *change_since(const json_t *p, const json_t *last)
+{
+	if (!last)
+		return "begin";
+	if (alerts_compare(p, last) > 0)
+		return "worse";
+	if (health_level(p) < health_level(last) ||
+	    (alerts_compare(p, last) < 0 &&
+	     strcmp(json_get_text(p, "kind"), json_get_text(last, "kind")) != 0))
+		return "better";
+	return NULL;
+}
+
 void timeline_observe(const json_t *status)
 {
 	unsigned changes = 0;
@@ -176,14 +190,14 @@ void timeline_observe(const json_t *status)
 	present = alerts_by_id(json_object_get(status, "problems"));
 	json_object_foreach(present, key, p) {
 		json_t *last = json_object_get(open_problems, key);
+		const char *event = change_since(p, last);
 
 		json_object_del(last, "seq"); /* it marks a record of an earlier daemon */
 		/* Each start would fill the history with these. */
 		if (strstr(json_get_text(p, "kind"), "_opening"))
 			continue;
-		if (alerts_compare(p, last) > 0 && changes++ < CHANGES_MAX)
-			record_problem(last ? "worse" : "begin", key, p,
-				       json_get_text(p, "advice"));
+		if (event && changes++ < CHANGES_MAX)
+			record_problem(event, key, p, json_get_text(p, "advice"));
 	}
 	json_object_foreach_safe(open_problems, next, key, p) {
 		if (json_object_get(p, "seq") && reactor_now_ms() < started_ms + SETTLE_MS)
@@ -210,7 +224,9 @@ static bool replay_record(void *arg, const struct journal_record *r)
 		return false;
 	record = json_loadb(r->json, r->len, 0, NULL);
 	if (is(record, "stop"))
-		state->running = false;
+		state->running = state->rebooted = false;
+	if (json_object_get(record, "lost")) /* the start may be among them */
+		state->running = true;
 	if (json_object_get(record, "boot")) {
 		state->running = true;
 		state->rebooted = strcmp(json_get_text(record, "boot"), boot) != 0;

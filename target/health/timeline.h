@@ -7,7 +7,7 @@
  * A record has "event", "kind", "subject", "text", perhaps "advice", and by event:
  *
  *	start, upgrade	"boot": the server's boot id. Without a later "stop", the daemon has crashed
- *	begin, worse, end	"key": the problem's key from its first '/'; "level"; "degree"
+ *	begin, worse, better, end	"key": the problem's ID (alerts.h); "level"; "degree"
  *	incident	"key"; "channels": the names of those that have to send it
  *	notified	these "channels" have sent "count" incidents with this "key"
  *

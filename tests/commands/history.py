@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """`holdfast history`, and the alerts for incidents."""
+import os
+import re
 import shutil
+import subprocess
 
 import nexus
-from command import HANG_S, CommandTest, main, soon
+from command import HANG_S, IQN, CommandTest, main, soon
 from injector import FAIL, HOLD, Injector
 from redundancy_fixture import Host, TwoNetworks
 from service import STORED
@@ -137,14 +140,93 @@ class History(TwoNetworks, CommandTest):
         self.text("lun", "offline", "--force", "disk")
         soon(lambda: self.events("gap"))
 
+    def test_crash_after_a_lost_start(self):
+        self.stop()
+        self.injector.arm(FAIL, 1, "pwrite events.")
+        self.start_daemon()
+        soon(lambda: "records are lost" in self.daemon.text())
+        self.text("lun", "offline", "disk")
+        soon(lambda: self.events("gap"))
+        self.crash()
+        soon(lambda: self.sent("daemon crashed"))
+
+    def test_each_call_on_the_journal_fails(self):
+        self.text("lun", "offline", "disk")
+        soon(lambda: self.events("config"))
+        for number, call in enumerate(["open", "fstat", "pread", "fallocate", "pwrite", "fdatasync"]):
+            with self.subTest(call):
+                self.stop()
+                self.injector.arm(FAIL, 1, f"{call} events.0")
+                self.start_daemon()
+                soon(self.injector.hit)
+                soon(lambda: call not in ("pwrite", "fdatasync") or "records are lost" in self.daemon.text().rpartition("state=stopped")[2])
+                self.text("host", "add", f"h{number}", f"initiators={IQN}:h{number}")
+                soon(lambda n=number: self.events("config").count("setting") > n)
+                self.assertEqual((self.events("config"), self.events("incident")), (["lun"] + ["setting"] * (number + 1), []))
+
+    def test_torn_record(self):
+        self.text("lun", "offline", "disk")
+        self.stop()
+        journal = self.dir / "state/events.0"
+        os.truncate(journal, journal.read_bytes().index(b'"stop"'))
+        self.start_daemon()
+        soon(lambda: self.sent("daemon crashed") and self.events("incident"))
+        self.assertEqual([self.events(event) for event in ("config", "start", "stop")], [["lun"], ["daemon"] * 2, []])
+
+    def test_full_state_dir(self):
+        self.need_mounts()
+        self.stop()
+        state = self.dir / "state"
+        kept = shutil.copytree(state, self.dir / "kept", ignore=shutil.ignore_patterns("events.*"))
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=16M,mode=700", "none", state], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", state], check=True)
+        shutil.copytree(kept, state, dirs_exist_ok=True)
+        self.assertRaises(OSError, (state / "filler").write_bytes, bytes(16 << 20))
+        self.start_daemon()
+        self.text("lun", "offline", "disk")
+        soon(lambda: self.sent("took it offline") and re.search("events.*records are lost.*No space", self.daemon.text()))
+        (state / "filler").unlink()
+        self.text("lun", "online", "disk")
+        soon(lambda: self.events("gap"))
+        # Now it has reserved space.
+        self.assertRaises(OSError, (state / "filler").write_bytes, bytes(16 << 20))
+        text, changes = self.config.read_text(), 40
+        for number in range(changes):
+            self.config.write_text(text.replace("hosts:\n", f'hosts:\n  - {{name: c, initiators: ["{IQN}:c{number}"]}}\n'))
+            self.request(cmd="reload")
+        soon(lambda: self.events("config").count("setting") == changes)
+
+    def test_each_relapse_is_recorded(self):
+        text = self.config.read_text()
+        for count in 1, 2:
+            for end, events in ("      - {lun: 2, name: new, backend: memory, size: 1M}\n", ["begin", "better"]), ("nonsense\n", ["worse"]):
+                new = self.dir / "new.yaml"
+                new.touch(0o600)
+                new.write_text(text.replace("metrics:", end + "metrics:"))
+                new.replace(self.config)
+                soon(lambda e=events, n=count: self.request(cmd="status") and str(list(map(self.events, e))).count("config_") == n)
+
+    def test_crash_while_the_message_hangs(self):
+        text = self.config.read_text()
+        self.config.write_text(text.replace("notify: ", "notify: while kill -0 $PPID; do sleep 1; done; exit 1; "))
+        self.text("reload")
+        self.text("lun", "offline", "disk")
+        self.stored("notified.json", "offline")
+        self.daemon.kill()
+        self.config.write_text(text)
+        self.start_daemon()
+        soon(lambda: self.sent("(absent at the last check)\n  advice: ") and self.sent("repair: holdfast lun online disk"))
+
     def test_stored_formats(self):
-        """Of three crashes long ago, the first was sent. The last daemon did not crash."""
+        """A daemon wrote these files. Of three crashes long ago, the first was sent. The last daemon did not crash."""
         self.stop()
         shutil.copy(STORED / "events-1.journal", self.dir / "state/events.0")
         shutil.copy(STORED / "notified-1-unsent.json", self.dir / "state/notified.json")
         self.start_daemon()
-        soon(lambda: self.sent("the last of 2 such incidents") and self.sent("disk: it is offline (absent"))
-        self.assertRegex(self.text("history", "--since", "2020-01-01 00:00"), "begin +disk: it is offline")
+        soon(lambda: self.sent("the last of 2 such incidents") and self.sent("online disk") and self.sent("Resolved:\nWARNING: quorum"))
+        history = self.text("history", "--since", "2020-01-01 00:00")
+        self.assertRegex(history, "(?s) worse .* better .* begin +disk: the administrator took it offline")
+        self.assertEqual(history.count("daemon crashed"), 3)
 
 
 if __name__ == "__main__":
