@@ -63,7 +63,7 @@ class Month(ReferenceServer):
     def write_configuration(self):
         super().write_configuration()
         with self.config.open("a") as config:
-            config.write(f"reactors: {REACTORS}\n")
+            config.write(f"reactors: {REACTORS}\nnotify: cat >> {self.dir}/messages\n")
 
     def make_daemon(self, environment=()):
         os.environ.pop("HOLDFAST_QUIET_MS", None)
@@ -109,8 +109,7 @@ class Month(ReferenceServer):
                 except BaseException as error:
                     error.add_note(f"on day {day}, in {event}")
                     raise
-        for past in self.answer(cmd="history", since=1).get("result", {"events": []})["events"]:  # 0.5.0 has no history
-            self.assertNotEqual(past["event"], "incident", past)
+        self.check_alerts()
         counts = {name: combine(values) for (name, combine), values in self.notes.items()} | self.errors
         self.notes.clear()
         self.errors.clear()
@@ -143,6 +142,20 @@ class Month(ReferenceServer):
             if problem["kind"] not in LATENCY_PROBLEMS:
                 print(f"day {self.day}: {problem['text']}")
                 self.note(f"problem {problem['kind']}")
+
+    def check_alerts(self):
+        """The delays of alerts are not compressed, so check_status() has to find the problems that are too short for one here."""
+        events = self.answer(cmd="history", since=1).get("result", {"events": []})["events"]  # 0.5.0 has no history
+        self.assertEqual([past for past in events if past["event"] == "incident"], [])
+        self.text("notify", "test")
+        messages = (self.dir / "messages").read_text()
+        (self.dir / "messages").unlink()
+        self.assertIn("holdfast notify test", messages)
+        latency = {re.sub(r"[\d.]+ ?\w*", "", past["text"]) for past in events if past["kind"] in LATENCY_PROBLEMS}
+        for section in re.findall(r"^(?:New|Worse|Incidents):\n((?:.+\n)+)", messages, re.M):
+            for text in re.findall(r"^\S.*?: (.*?)(?: \([a-z ]+ last check\))?$", section, re.M):
+                print(f"alert: {text}")
+                self.note("alerts", re.sub(r"[\d.]+ ?\w*", "", text) not in latency)
 
     def check_spread(self):
         reactors = [session["reactor"] for session in self.request(cmd="session list")["sessions"] if session["target"] == DATA]

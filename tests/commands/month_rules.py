@@ -7,7 +7,7 @@ CHANGES.md explains a count that has become worse with an entry for users, which
 """
 import re
 
-# Any other count must be 0: errors at hosts, refused commands, problems, idle reactors, missing snapshots and failed backups.
+# Any other count must be 0: errors at hosts, refused commands, problems, alerts, idle reactors, missing snapshots and failed backups.
 LIMITS = {
     # A loop device needs a flush in place of FUA. A write that allocates also commits XFS's log, with a flush before and after.
     "flushes per write to volume": 1,
