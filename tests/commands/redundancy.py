@@ -6,7 +6,7 @@
 - each host's paths are counted correctly, and `can-stop` says yes only if no host depends on the server;
 - the list of problems, `status`, `status --check`, the metrics and the page agree.
 
-HF_SEED and HF_STEPS select the run.
+redundancy_alerts.py has the properties of the history and the alerts. HF_SEED and HF_STEPS select the run.
 """
 import json
 import os
@@ -268,4 +268,5 @@ class Gateways(Model, deployment_fixture.Gateways):
         self.eventually(lambda: self.owner.text("status", "--check"))
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -61,13 +61,13 @@ class Host:
             nexus.rest(session)
             session.s.close()
 
-    def writes_through(self, path):
+    def writes_through(self, path, lun=0):
         session = self.sessions[path]
-        while nexus.ask(session, 0, "00" * 6, True).startswith("6/"):
+        while nexus.ask(session, lun, "00" * 6, True).startswith("6/"):
             pass
         value = session.cmdsn % 256
-        session.send(0, *nexus.COMMANDS["fill"](0, 512, value))
-        return session.status() == 0 and nexus.ask(session, 0, "28000000000000000100", True) == f"{value:02x}" * 512
+        session.send(lun, *nexus.COMMANDS["fill"](0, 512, value))
+        return session.status() == 0 and nexus.ask(session, lun, "28000000000000000100", True) == f"{value:02x}" * 512
 
-    def writes(self):
-        return any(self.writes_through(path) for path in self.sessions)
+    def writes(self, lun=0):
+        return any(self.writes_through(path, lun) for path in self.sessions)
