@@ -58,7 +58,8 @@ class Alerts(Mocks):
         return [line for part in self.mails(sections, "") for line in part.splitlines()[1:] if line[0] != " " and re.search(pattern, line)]
 
     def history(self, server, pattern, *events):
-        return [e["kind"] for e in server.request(cmd="history")["events"] if e["event"] in events and re.search(pattern, e["text"])]
+        own = [e for e in server.request(cmd="history")["events"] if not e.get("gateway") or e["gateway"] == server.name]
+        return [e["kind"] for e in own if e["event"] in events and re.search(pattern, e["text"])]
 
     def stored(self, server, member):
         file = server.dir / "state/notified-mail.json"
