@@ -4,23 +4,20 @@
 #include <assert.h>
 #include <errno.h>
 #include <limits.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <urcu/list.h>
 
 #include "scsi/nexus.h"
 #include "target/base/deadline.h"
 #include "target/base/event.h"
-#include "target/io/workers.h"
 #include "target/log/log.h"
 #include "target/observe/path_json.h"
+#include "target/state/host_index.h"
 #include "target/state/state_json.h"
 
 enum {
-	BUCKETS = 1024,
 	ADDRESS_MAX = 48, /* bytes */
 	WHY_MAX = 160,	  /* bytes */
 	/* Repeated refusals are stored at most this often, because anybody can cause them. */
@@ -42,30 +39,19 @@ struct path_entry {
 
 /* An initiator on one target. */
 struct host {
-	struct host *same_hash;
-	struct cds_list_head idle; /* in table.idle while it has no session */
+	struct host_row row;
 	struct path_entry *paths;
-	unsigned sessions;
 	bool kept; /* also without a session */
 	struct paths_lost lost;
 	uint64_t refusal_stored_us;
 	/* reactor_now_ms() when its last session was lost, or 0; and its silence until then. */
 	uint64_t cut_ms, silent_ms;
-	const char *initiator;
-	char target[];
 };
 
-static struct {
-	pthread_mutex_t lock;
-	struct host *buckets[BUCKETS];
-	struct cds_list_head idle; /* oldest first */
-	unsigned nidle;
-	uint64_t version;
-	bool loaded, dirty, writing;
-	char file[PATH_MAX];
-	int err; /* the worker's: of the last write */
-	struct work work;
-} table = { .lock = PTHREAD_MUTEX_INITIALIZER, .idle = CDS_LIST_HEAD_INIT(table.idle) };
+static void drop_missing(struct host_row *r);
+static void store(void);
+static struct host_index table = HOST_INDEX(table, sizeof(struct host), drop_missing, store);
+static char file[PATH_MAX];
 
 static uint64_t now_us(void)
 {
@@ -74,20 +60,9 @@ static uint64_t now_us(void)
 
 /* ---- the table; with the lock ---------------------------------------------------------------- */
 
-static struct host **slot_of(const char *target, const char *initiator)
+static void drop_missing(struct host_row *r)
 {
-	struct host **at =
-		&table.buckets[(initiator_hash(initiator) * 31 + initiator_hash(target)) % BUCKETS];
-
-	while (*at &&
-	       (strcmp((*at)->initiator, initiator) != 0 || strcmp((*at)->target, target) != 0))
-		at = &(*at)->same_hash;
-	return at;
-}
-
-static void drop_missing(struct host *h)
-{
-	for (struct path_entry **at = &h->paths, *e; (e = *at);) {
+	for (struct path_entry **at = &((struct host *)r)->paths, *e; (e = *at);) {
 		if (e->path.sessions) {
 			at = &e->next;
 		} else {
@@ -95,51 +70,6 @@ static void drop_missing(struct host *h)
 			free(e);
 		}
 	}
-}
-
-static void host_free(struct host *h)
-{
-	assert(!h->sessions);
-	*slot_of(h->target, h->initiator) = h->same_hash;
-	cds_list_del(&h->idle);
-	table.nidle--;
-	drop_missing(h);
-	free(h);
-}
-
-static void idle_trim(unsigned keep)
-{
-	struct host *h, *next;
-
-	cds_list_for_each_entry_safe(h, next, &table.idle, idle) {
-		if (table.nidle <= keep)
-			return;
-		host_free(h);
-	}
-}
-
-static void idle_add(struct host *h)
-{
-	idle_trim(PATHS_IDLE_MAX - 1);
-	cds_list_add_tail(&h->idle, &table.idle);
-	table.nidle++;
-}
-
-/* NULL: out of memory. */
-static struct host *host_get(const char *target, const char *initiator)
-{
-	const size_t t = strlen(target) + 1, i = strlen(initiator) + 1;
-	struct host **at = slot_of(target, initiator), *h = *at;
-
-	if (h)
-		return h;
-	h = *at = calloc(1, sizeof(*h) + t + i);
-	if (!h)
-		return NULL;
-	memcpy(h->target, target, t);
-	h->initiator = memcpy(h->target + t, initiator, i);
-	idle_add(h);
-	return h;
 }
 
 static struct path_entry *entry_new(struct host *h, const char *portal)
@@ -170,7 +100,7 @@ static struct path_entry *entry_find(const struct host *h, const char *portal, c
 /* A new address replaces one that is down: the host was renumbered. NULL: out of memory. */
 static struct path_entry *entry_get(const struct path_key *key, bool refusal)
 {
-	struct host *h = host_get(key->target, key->initiator);
+	struct host *h = host_index_get(&table, key->target, key->initiator);
 	const char *port = strrchr(key->peer, ':');
 	char address[ADDRESS_MAX] = "";
 	struct path_entry *e;
@@ -216,7 +146,8 @@ static const char *copy_text(struct copy *c, const char *text)
 
 static void copy_host(struct copy *c, const struct host *h)
 {
-	const char *initiator = copy_text(c, h->initiator), *target = copy_text(c, h->target);
+	const char *initiator = copy_text(c, h->row.initiator),
+		   *target = copy_text(c, h->row.target);
 
 	for (const struct path_entry *e = h->paths; e; e = e->next) {
 		struct host_path p = e->path;
@@ -238,8 +169,9 @@ static void copy_host(struct copy *c, const struct host *h)
 
 static void copy_hosts(struct copy *c, bool only_kept)
 {
-	for (unsigned i = 0; i < BUCKETS; i++)
-		for (const struct host *h = table.buckets[i]; h; h = h->same_hash)
+	for (unsigned i = 0; i < HOST_INDEX_BUCKETS; i++)
+		for (const struct host *h = (struct host *)table.buckets[i]; h;
+		     h = (struct host *)h->row.same_hash)
 			if (h->kept || !only_kept)
 				copy_host(c, h);
 }
@@ -286,50 +218,33 @@ void paths_reconfigured(void)
 
 /* ---- the file -------------------------------------------------------------------------------- */
 
-static void write_run(struct work *w)
+static void store(void)
 {
+	static int last_err;
 	unsigned n;
 	struct host_path *paths = copy_table(&n, true);
 	json_t *document = paths ? paths_to_json(paths, n) : NULL;
-	const int err = state_json_store(table.file, document);
+	const int err = state_json_store(file, document);
 
-	if (err && err != table.err)
+	if (err && err != last_err)
 		log_warn("event=host_paths path=%s msg=\"%s: after a restart, missing paths may go "
 			 "unnoticed\"",
-			 LOG_Q(table.file), strerror(-err));
-	table.err = err;
+			 LOG_Q(file), strerror(-err));
+	last_err = err;
 	json_decref(document);
 	free(paths);
 }
 
-static void write_done(struct work *w);
-
 static void unlock_and_write(void)
 {
-	const bool begin = table.dirty && table.loaded && !table.writing;
-
-	table.writing |= begin;
-	table.dirty &= !begin;
-	pthread_mutex_unlock(&table.lock);
-	if (!begin)
-		return;
-	table.work = (struct work){
-		.class = WORK_RECORD, .about = &table, .run = write_run, .done = write_done
-	};
-	work_submit(&table.work);
-}
-
-static void write_done(struct work *w)
-{
-	pthread_mutex_lock(&table.lock);
-	table.writing = false;
-	unlock_and_write();
+	host_index_trim(&table, PATHS_IDLE_MAX);
+	host_index_commit(&table);
 }
 
 /* Sessions that began before the file was read are newer. */
 static void load_path(void *arg, const struct host_path *p)
 {
-	struct host *h = host_get(p->target, p->initiator);
+	struct host *h = host_index_get(&table, p->target, p->initiator);
 	struct path_entry *e;
 
 	if (!h || entry_find(h, p->portal, p->address, p->state == PATH_REFUSED))
@@ -351,12 +266,12 @@ void paths_load(const char *dir)
 	json_t *document;
 	int err;
 
-	(void)snprintf(table.file, sizeof(table.file), "%s/host-paths", dir);
-	err = state_json_load(table.file, PATH_JSON_MEMBER, PATH_JSON_VERSION, &document);
+	(void)snprintf(file, sizeof(file), "%s/host-paths", dir);
+	err = state_json_load(file, PATH_JSON_MEMBER, PATH_JSON_VERSION, &document);
 	if (err && err != -ENOENT)
 		log_warn("event=host_paths path=%s msg=\"it %s: paths that are missing now go "
 			 "unnoticed\"",
-			 LOG_Q(table.file), state_json_problem(err));
+			 LOG_Q(file), state_json_problem(err));
 	pthread_mutex_lock(&table.lock);
 	paths_from_json(document, load_path, NULL);
 	table.loaded = true;
@@ -370,7 +285,7 @@ void paths_forget(void)
 	pthread_mutex_lock(&table.lock);
 	table.loaded = false;
 	if (!table.writing) /* it would store an empty table */
-		idle_trim(0);
+		host_index_trim(&table, 0);
 	pthread_mutex_unlock(&table.lock);
 }
 
@@ -383,10 +298,7 @@ static struct path_entry *session_add(const struct path_key *key, bool resumes)
 
 	if (!e)
 		return NULL;
-	if (!e->host->sessions++) {
-		cds_list_del(&e->host->idle);
-		table.nidle--;
-	}
+	host_index_count(&table, &e->host->row, 1);
 	if (!e->path.sessions++) {
 		e->path.state = PATH_UP;
 		if (!resumes)
@@ -405,10 +317,10 @@ static void report_return(struct path_entry *e)
 	const uint64_t now = reactor_now_ms(), down_ms = now - h->cut_ms;
 
 	if (h->cut_ms && down_ms + h->silent_ms >= least_ms && down_ms < 2 * PATH_BOOT_US / 1000)
-		event_report(EVENT("incident", "host_outage", h->initiator,
+		event_report(EVENT("incident", "host_outage", h->row.initiator,
 				   "check the host and its networks"),
-			     "%s had no path to %s on this server for %u s", h->initiator,
-			     h->target, (unsigned)((down_ms + h->silent_ms) / 1000));
+			     "%s had no path to %s on this server for %u s", h->row.initiator,
+			     h->row.target, (unsigned)((down_ms + h->silent_ms) / 1000));
 	h->cut_ms = 0;
 	if (!e->broke)
 		return;
@@ -417,10 +329,10 @@ static void report_return(struct path_entry *e)
 	e->flap_ms = now;
 	/* Ever more rarely, so that it cannot fill the history. */
 	if (e->flaps % FLAPS == 0 && powerof2(e->flaps / FLAPS))
-		event_report(EVENT("incident", "path_flapping", h->initiator,
+		event_report(EVENT("incident", "path_flapping", h->row.initiator,
 				   "check the cable, the adapters and the switch of this path"),
 			     "the path of %s from %s to portal %s has broken %u times",
-			     h->initiator, e->address, e->portal, e->flaps);
+			     h->row.initiator, e->address, e->portal, e->flaps);
 }
 
 /* With the lock. A host that ends its last session itself is shutting down. */
@@ -446,7 +358,7 @@ struct path_entry *path_begins(const struct path_key *key)
 		struct paths_lost *lost = &e->host->lost;
 
 		lost->count -= lost->count != 0;
-		back = lost->logged && e->host->sessions > 1;
+		back = lost->logged && e->host->row.sessions > 1;
 		lost->logged &= !back;
 		report_return(e);
 	}
@@ -495,7 +407,7 @@ void path_ends(struct path_entry *e, enum path_end how, uint64_t silent_us)
 	if (!h)
 		return;
 	pthread_mutex_lock(&table.lock);
-	assert(e->path.sessions && h->sessions);
+	assert(e->path.sessions && h->row.sessions);
 	if (--e->path.sessions) {
 		if (how != PATH_END_LOGOUT) {
 			h->lost.count++;
@@ -510,12 +422,11 @@ void path_ends(struct path_entry *e, enum path_end how, uint64_t silent_us)
 		e->path.seen_us = now_us();
 	}
 	e->broke |= how == PATH_END_LOST || (how == PATH_END_HANGUP && !e->path.sessions);
-	if (!--h->sessions) {
+	if (!host_index_count(&table, &h->row, -1)) {
 		note_last_end(h, how, silent_us);
 		h->lost.count = 0;
-		idle_add(h);
 		if (!h->kept)
-			host_free(h);
+			host_index_remove(&table, &h->row);
 	}
 	unlock_and_write();
 }
@@ -525,7 +436,7 @@ void path_refused(const struct path_key *key, const char *why)
 	struct path_entry *e = NULL;
 
 	pthread_mutex_lock(&table.lock);
-	if (key->configured || *slot_of(key->target, key->initiator))
+	if (key->configured || host_index_find(&table, key->target, key->initiator))
 		e = entry_get(key, true);
 	if (e) {
 		const bool first = !e->path.down_us;
@@ -545,10 +456,11 @@ void path_refused(const struct path_key *key, const char *why)
 void paths_forget_missing(const char *initiator)
 {
 	pthread_mutex_lock(&table.lock);
-	for (unsigned i = 0; i < BUCKETS; i++)
-		for (struct host *h = table.buckets[i]; h; h = h->same_hash)
-			if (!strcmp(h->initiator, initiator)) {
-				drop_missing(h);
+	for (unsigned i = 0; i < HOST_INDEX_BUCKETS; i++)
+		for (struct host *h = (struct host *)table.buckets[i]; h;
+		     h = (struct host *)h->row.same_hash)
+			if (!strcmp(h->row.initiator, initiator)) {
+				drop_missing(&h->row);
 				h->lost = (struct paths_lost){ 0 };
 				changed(h);
 			}
@@ -561,7 +473,7 @@ bool paths_mark_logged(const char *target, const char *initiator)
 	bool fresh;
 
 	pthread_mutex_lock(&table.lock);
-	h = *slot_of(target, initiator);
+	h = host_index_find(&table, target, initiator);
 	fresh = h && !h->lost.logged;
 	if (fresh)
 		h->lost.logged = true;

@@ -4,22 +4,18 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <urcu/list.h>
 
-#include "target/io/workers.h"
 #include "target/log/log.h"
-#include "target/loop/reactor.h"
+#include "target/state/host_index.h"
 #include "target/state/state_file.h"
 
 #define HEADER "holdfast host-luns 1\n"
 
 enum {
-	BUCKETS = 1024,
 	NAMES_TEXT = 2 * ISCSI_NAME_MAX + 16, /* bytes of a line without its disks */
 	DISK_TEXT = 24,			      /* bytes of " NUMBER=DISK" */
 	FILE_FIRST = 64 << 10,		      /* bytes that are read at first */
@@ -27,74 +23,34 @@ enum {
 };
 
 struct host_entry {
+	struct host_row row;
 	struct host_luns host;
-	unsigned sessions;
 	unsigned lost; /* sessions that ended without a logout, and have not come back */
 	bool returned; /* it was still attached when its present sessions began */
 	bool unlisted;
-	struct host_entry *same_hash;
-	struct cds_list_head link; /* in table.idle or table.active */
 };
 
-static struct {
-	pthread_mutex_t lock;
-	struct host_entry *buckets[BUCKETS];
-	struct cds_list_head idle, active; /* without and with sessions; oldest first */
-	unsigned nidle;
-	const char *dir; /* NULL: not loaded yet */
-	bool dirty, writing;
-	uint64_t version;
-	int err; /* the worker's: of the last write */
-	struct work work;
-} table = { .lock = PTHREAD_MUTEX_INITIALIZER,
-	    .idle = CDS_LIST_HEAD_INIT(table.idle),
-	    .active = CDS_LIST_HEAD_INIT(table.active) };
+static void entry_release(struct host_row *r)
+{
+	free(((struct host_entry *)r)->host.disks);
+}
+
+static void store(void);
+static struct host_index table = HOST_INDEX(table, sizeof(struct host_entry), entry_release, store);
+static const char *state_dir; /* NULL: not loaded yet */
 
 /* ---- the table; with the lock ---------------------------------------------------------------- */
-
-/* The pointer to its entry, or the NULL at the end of its bucket. */
-static struct host_entry **slot_of(const char *target, const char *initiator)
-{
-	const uint32_t hash =
-		state_crc(target, strlen(target)) * 31 + state_crc(initiator, strlen(initiator));
-	struct host_entry **at = &table.buckets[hash % BUCKETS];
-
-	while (*at && (strcmp((*at)->host.initiator, initiator) != 0 ||
-		       strcmp((*at)->host.target, target) != 0))
-		at = &(*at)->same_hash;
-	return at;
-}
 
 /* A new entry is idle. NULL: out of memory. */
 static struct host_entry *entry_get(const char *target, const char *initiator)
 {
-	struct host_entry **at = slot_of(target, initiator), *e = *at;
+	struct host_entry *e = host_index_get(&table, target, initiator);
 
-	if (e)
-		return e;
-	e = *at = calloc(1, sizeof(*e));
 	if (!e)
 		return NULL;
 	(void)snprintf(e->host.target, sizeof(e->host.target), "%s", target);
 	(void)snprintf(e->host.initiator, sizeof(e->host.initiator), "%s", initiator);
-	cds_list_add_tail(&e->link, &table.idle);
-	table.nidle++;
 	return e;
-}
-
-static void idle_trim(unsigned keep)
-{
-	struct host_entry *e, *next;
-
-	cds_list_for_each_entry_safe(e, next, &table.idle, link) {
-		if (table.nidle <= keep)
-			return;
-		*slot_of(e->host.target, e->host.initiator) = e->same_hash;
-		cds_list_del(&e->link);
-		table.nidle--;
-		free(e->host.disks);
-		free(e);
-	}
 }
 
 /* Without memory the disk stays unrecorded, until a reload or the logout records it. */
@@ -124,14 +80,14 @@ struct host_luns *host_luns_copy(unsigned *n)
 	*n = 0;
 	pthread_mutex_lock(&table.lock);
 	for (unsigned i = 0; i < 2; i++)
-		cds_list_for_each_entry(e, lists[i], link) {
+		cds_list_for_each_entry(e, lists[i], row.link) {
 			++*n;
 			ndisks += e->host.ndisks;
 		}
 	to = copy = malloc((*n + 1) * sizeof(*copy) + ndisks * sizeof(*disks));
 	disks = copy ? (uint64_t *)(copy + *n) : NULL;
 	for (unsigned i = 0; copy && i < 2; i++)
-		cds_list_for_each_entry(e, lists[i], link) {
+		cds_list_for_each_entry(e, lists[i], row.link) {
 			*to = e->host;
 			if (to->ndisks)
 				to->disks = memcpy(disks, to->disks, to->ndisks * sizeof(*disks));
@@ -187,54 +143,27 @@ uint64_t host_luns_version(void)
 	uint64_t version;
 
 	pthread_mutex_lock(&table.lock);
-	version = table.dir ? table.version + 1 : 0;
+	version = state_dir ? table.version + 1 : 0;
 	pthread_mutex_unlock(&table.lock);
 	return version;
 }
 
-static void write_run(struct work *w)
+static void store(void)
 {
+	static int last_err;
 	char file[PATH_MAX], *text;
 	size_t len = 0;
 	int err;
 
-	pthread_mutex_lock(&table.lock);
-	table.dirty = false;
-	pthread_mutex_unlock(&table.lock);
 	text = host_luns_text(&len);
-	file_name(file, table.dir);
+	file_name(file, state_dir);
 	err = text ? state_replace_durably(file, text, len) : -ENOMEM;
-	if (err && err != table.err)
+	if (err && err != last_err)
 		log_warn("event=host_luns path=%s msg=\"%s: after a restart, reloads may not know "
 			 "which LUN numbers hosts have used\"",
 			 LOG_Q(file), strerror(-err));
-	table.err = err;
+	last_err = err;
 	free(text);
-}
-
-static void write_done(struct work *w);
-
-/* Releases the lock, and has changes written. On a reactor. */
-static void unlock_and_write(void)
-{
-	const bool begin = table.dirty && table.dir && !table.writing;
-
-	table.version += table.dirty;
-	table.writing |= begin;
-	pthread_mutex_unlock(&table.lock);
-	if (!begin)
-		return;
-	table.work = (struct work){
-		.class = WORK_RECORD, .about = &table, .run = write_run, .done = write_done
-	};
-	work_submit(&table.work);
-}
-
-static void write_done(struct work *w)
-{
-	pthread_mutex_lock(&table.lock);
-	table.writing = false;
-	unlock_and_write();
 }
 
 /* ---- sessions -------------------------------------------------------------------------------- */
@@ -247,14 +176,12 @@ struct host_entry *host_luns_login(const char *target, const char *initiator)
 	e = entry_get(target, initiator);
 	if (e && e->lost)
 		e->lost--;
-	if (e && !e->sessions++) {
-		cds_list_move(&e->link, table.active.prev);
-		table.nidle--;
+	if (e && host_index_count(&table, &e->row, 1) == 1) {
 		table.dirty |= !e->host.attached;
 		e->returned = e->host.attached;
 		e->host.attached = true;
 	}
-	unlock_and_write();
+	host_index_commit(&table);
 	return e;
 }
 
@@ -274,7 +201,7 @@ void host_luns_prune(struct host_entry *e, const uint16_t *luns, unsigned n)
 
 	pthread_mutex_lock(&table.lock);
 	/* Another session may have been lost since this one logged in. */
-	fresh = !e->returned && !e->lost && e->sessions == 1;
+	fresh = !e->returned && !e->lost && e->row.sessions == 1;
 	for (unsigned lun = 0; fresh && lun < e->host.ndisks; lun++) {
 		if (at < n && luns[at] == lun) {
 			at++;
@@ -283,7 +210,7 @@ void host_luns_prune(struct host_entry *e, const uint16_t *luns, unsigned n)
 			table.dirty = true;
 		}
 	}
-	unlock_and_write();
+	host_index_commit(&table);
 }
 
 void host_luns_logout(struct host_entry *e, bool logged_out)
@@ -295,14 +222,12 @@ void host_luns_logout(struct host_entry *e, bool logged_out)
 	}
 	pthread_mutex_lock(&table.lock);
 	e->lost += !logged_out;
-	if (!--e->sessions) {
-		cds_list_move(&e->link, table.idle.prev);
-		table.nidle++;
+	if (!host_index_count(&table, &e->row, -1)) {
 		table.dirty |= !e->lost;
 		e->host.attached = e->lost;
-		idle_trim(HOST_LUNS_IDLE_MAX);
+		host_index_trim(&table, HOST_LUNS_IDLE_MAX);
 	}
-	unlock_and_write();
+	host_index_commit(&table);
 }
 
 bool host_luns_set(struct host_entry *e, uint16_t lun, uint64_t disk)
@@ -317,7 +242,7 @@ bool host_luns_set(struct host_entry *e, uint16_t lun, uint64_t disk)
 		disk_put(&e->host, lun, disk);
 		table.dirty |= !e->unlisted;
 	}
-	unlock_and_write();
+	host_index_commit(&table);
 	return stale;
 }
 
@@ -337,7 +262,7 @@ void host_luns_forget(const char *target, const char *initiator, bool luns[LUN_M
 	struct host_entry *e;
 
 	pthread_mutex_lock(&table.lock);
-	e = *slot_of(target, initiator);
+	e = host_index_find(&table, target, initiator);
 	for (unsigned lun = 0; lun <= LUN_MAX; lun++) {
 		luns[lun] = luns[lun] && e && host_luns_disk(&e->host, lun);
 		if (luns[lun] && !dry_run) {
@@ -345,7 +270,7 @@ void host_luns_forget(const char *target, const char *initiator, bool luns[LUN_M
 			table.dirty = true;
 		}
 	}
-	unlock_and_write();
+	host_index_commit(&table);
 }
 
 struct host_sessions host_luns_sessions(const struct host_entry *e)
@@ -455,16 +380,17 @@ void host_luns_load(const char *dir)
 	bool damaged;
 	int err;
 
-	if (__atomic_load_n(&table.dir, __ATOMIC_ACQUIRE) || access(dir, F_OK))
+	if (__atomic_load_n(&state_dir, __ATOMIC_ACQUIRE) || access(dir, F_OK))
 		return;
 	file_name(file, dir);
 	text = file_read(file, &err);
 	damaged = !text && err != -ENOENT;
 	pthread_mutex_lock(&table.lock);
-	if (text && !table.dir && !host_luns_parse(text, host_take, &damaged))
+	if (text && !state_dir && !host_luns_parse(text, host_take, &damaged))
 		damaged = true;
-	idle_trim(HOST_LUNS_IDLE_MAX);
-	__atomic_store_n(&table.dir, dir, __ATOMIC_RELEASE);
+	host_index_trim(&table, HOST_LUNS_IDLE_MAX);
+	table.loaded = true;
+	__atomic_store_n(&state_dir, dir, __ATOMIC_RELEASE);
 	pthread_mutex_unlock(&table.lock);
 	if (damaged)
 		log_warn("event=host_luns path=%s msg=\"it cannot be read whole (%s): reloads may "
@@ -476,8 +402,8 @@ void host_luns_load(const char *dir)
 void host_luns_end(void)
 {
 	pthread_mutex_lock(&table.lock);
-	idle_trim(0);
-	table.dir = NULL;
-	table.dirty = false;
+	host_index_trim(&table, 0);
+	state_dir = NULL;
+	table.loaded = table.dirty = false;
 	pthread_mutex_unlock(&table.lock);
 }
