@@ -57,7 +57,8 @@ static const struct stage {
 	{ "replica_", "disconnected", "out_of_date", 1 },
 	{ "replica_", "peer_disk_failed", "out_of_date", 2 },
 	{ "replica_", "disk_failed", "out_of_date", 3 },
-	{ "", "host_lost", "host_paths", 1 },
+	{ "", "host_disks", "host_paths", 1 },
+	{ "", "host_lost", "host_paths", 2 },
 	{ "", "gateway_dead", "gateway_stopped", 1 },
 	{ "", "gateway_cut_off", "ceph_stalled", 1 },
 };
@@ -358,7 +359,7 @@ static void check_warning(struct verdict *v, json_t *o)
 
 	add(v,
 	    PROBLEM(has_text(o, "kind") ? text(o, "kind") : v->part, json_get_text(o, "subject"),
-		    kind_of(o, kind)),
+		    kind_of(o, kind), .grace_s = number(o, "grace_s")),
 	    "%s", text(o, "text"));
 }
 
