@@ -53,6 +53,7 @@ class History(TwoNetworks, CommandTest):
         soon(lambda: len(self.request(cmd="session list")["sessions"]) == len(host.sessions))
         host.unplugged.clear()
         host.connect(self)
+        host.writes()
 
     def does(self, host, lun, action, *arguments):
         session = host.sessions[self, 1]
