@@ -29,7 +29,8 @@ class Host:
     """`sessions` is by server and network."""
     mutual = None
 
-    def __init__(self, test, name, cards=NETWORKS):
+    def __init__(self, test, name, cards=NETWORKS, target=TARGET):
+        self.target, self.isid, self.unreachable = target, 1, set()
         self.name, self.initiator, self.cards = name, f"{IQN}:{name}", cards
         self.sessions, self.unplugged, self.secret, self.running = {}, set(), None, True
         test.addCleanup(self.drop)
@@ -37,15 +38,22 @@ class Host:
     def connect(self, *servers):
         for server in servers:
             for network in self.cards:
-                if network not in self.unplugged and (server, network) not in self.sessions:
+                if network not in self.unplugged and server.number not in self.unreachable and (server, network) not in self.sessions:
                     nexus.address, nexus.source = f"127.0.{network}.{server.number}", (f"127.0.{network}.{ord(self.name[0])}", 0)
                     chap = (self.name, self.secret, self.mutual) if self.secret else ()
                     with contextlib.suppress(nexus.Refused):
-                        self.sessions[server, network] = nexus.Session(int(ISCSI_PORT), TARGET, self.initiator, 1, chap)
+                        self.sessions[server, network] = nexus.Session(int(ISCSI_PORT), self.target, self.initiator, self.isid, chap)
 
     def drop(self, server=None):
         for path in [path for path in self.sessions if server is None or server is path[0]]:
             self.sessions.pop(path).s.close()
+
+    def does(self, path, action, *arguments):
+        session = self.sessions[path]
+        while nexus.ask(session, 0, "00" * 6, True).startswith("6/"):
+            pass
+        session.send(0, *nexus.COMMANDS[action](*arguments))
+        assert session.status() == 0
 
     def log_out(self):
         for session in self.sessions.values():
@@ -53,9 +61,16 @@ class Host:
         self.drop()
 
     def unplug(self, network):
-        """A PDU that is too long makes the target end the session, as it would after limits.nop_timeout."""
         self.unplugged.add(network)
-        for path in [path for path in self.sessions if path[1] == network]:
+        self.lose([path for path in self.sessions if path[1] == network])
+
+    def cut_from(self, server):
+        self.unreachable.add(server.number)
+        self.lose([path for path in self.sessions if path[0] is server])
+
+    def lose(self, paths):
+        """A PDU that is too long makes the target end the session, as it would after limits.nop_timeout."""
+        for path in paths:
             session = self.sessions.pop(path)
             session.s.sendall(struct.pack(">BBxxI40x", 0x40, 0x80, 0xffffff))
             nexus.rest(session)
