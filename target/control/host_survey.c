@@ -28,6 +28,7 @@ struct collection {
 	struct path_server servers[MEMBERS_MAX + 1];
 	const struct gateway *gateways[MEMBERS_MAX + 1]; /* of each server but the first */
 	unsigned nmembers, nservers;
+	struct host_disks disks;
 };
 
 static unsigned speedup(void)
@@ -80,11 +81,21 @@ static unsigned offers(void *arg, unsigned server, const char *target, const cha
 	return n;
 }
 
+static bool has_disks(void *arg, const char *target)
+{
+	return host_disks_any(((struct collection *)arg)->survey->initiator, target);
+}
+
 /* Another gateway has left out the paths of its removed portals. */
 static bool is_offered(struct collection *c, unsigned server, const struct host_path *p)
 {
 	const struct config_target *t = target_for(c, server, p->target, p->initiator);
+	const char *name = path_new_name(p);
 
+	if (name)
+		return (t || !*p->target) && config_names_initiator(c->cfg, p->initiator) &&
+		       !config_knows_initiator(c->cfg, name) &&
+		       !target_for(c, server, p->target, name);
 	if (p->state == PATH_REFUSED)
 		return t || config_knows_initiator(c->cfg, p->initiator);
 	return t && (server || local_portals(c->cfg, t, p->portal));
@@ -170,9 +181,13 @@ static void pass_path(void *arg, const struct host_path *p)
 
 static void pass_target(void *arg, const struct target_paths *t)
 {
-	const struct host_survey *s = ((struct collection *)arg)->survey;
+	const struct collection *c = arg;
+	struct host_survey *s = c->survey;
 
-	s->each_target(s, t);
+	if (s->with_disks)
+		host_disks_judge(&c->disks, s->initiator, t, &s->disks);
+	if (s->each_target)
+		s->each_target(s, t);
 }
 
 static void judge_host(struct collection *c, const struct host_path *paths, unsigned n)
@@ -186,6 +201,7 @@ static void judge_host(struct collection *c, const struct host_path *paths, unsi
 		return;
 	s->initiator = paths->initiator;
 	s->host = host ? host->name : NULL;
+	s->disks = (struct disk_verdict){ 0 };
 	result = paths_judge(&(struct path_input){
 		.paths = paths,
 		.npaths = n,
@@ -196,10 +212,13 @@ static void judge_host(struct collection *c, const struct host_path *paths, unsi
 		.loss_us = PATH_LOSS_US / speedup(),
 		.boot_us = s->boot_us,
 		.offers = offers,
+		.has_disks = has_disks,
 		.each_path = s->each_path ? pass_path : NULL,
-		.each_target = s->each_target ? pass_target : NULL,
+		.each_target = pass_target,
 		.arg = c,
 	});
+	if (s->disks.unregistered.luns && result.state < HOST_DEGRADED)
+		result.state = HOST_DEGRADED;
 	if (s->each_host)
 		s->each_host(s, &result);
 }
@@ -213,6 +232,8 @@ bool host_survey_run(struct host_survey *s)
 		return true;
 	local = collect_local(&c);
 	collect_gateways(&c);
+	c.disks = (struct host_disks){ c.servers, c.nservers, c.members, c.nmembers };
+	c.failed |= s->with_disks && c.npaths && !host_disks_load(&c.disks);
 	s->servers = c.servers;
 	s->now_us = clock_get_ns(CLOCK_REALTIME) / 1000;
 	s->boot_us = PATH_BOOT_US / speedup();
@@ -224,6 +245,7 @@ bool host_survey_run(struct host_survey *s)
 		judge_host(&c, c.paths + first, end - first);
 	}
 	s->servers = NULL;
+	host_disks_free(&c.disks);
 	cluster_members_free(c.members, c.nmembers);
 	free(c.paths);
 	free(local);

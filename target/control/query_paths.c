@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "target/base/json.h"
 #include "target/control/host_survey.h"
@@ -10,7 +11,10 @@
 #include "target/manage/daemon_state.h"
 #include "target/observe/paths.h"
 
-enum { PHRASE_MAX = 320 }; /* bytes */
+enum {
+	PHRASE_MAX = 320, /* bytes */
+	DEGREE_MAX = 999, /* within one stage of a problem */
+};
 
 /* Returns s.arg, which the callbacks fill. */
 static json_t *survey_json(struct host_survey s)
@@ -56,14 +60,15 @@ static json_t *add_row(json_t *list, const struct host_survey *s)
 
 /* ---- warnings -------------------------------------------------------------------------------- */
 
-/* The host as an argument of a suggested command. Initiators choose their own names. */
+/* For a suggested command. Initiators choose their own names. */
+static const char *shell_safe(const char *name)
+{
+	return name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.:_-")] ? "INITIATOR" : name;
+}
+
 static const char *argument(const struct host_survey *s)
 {
-	const char *name = s->initiator;
-
-	if (s->host)
-		return s->host;
-	return name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.:_-")] ? "INITIATOR" : name;
+	return s->host ?: shell_safe(s->initiator);
 }
 
 /* Such as " from 10.0.0.1 at portal a on gateway b". */
@@ -79,17 +84,17 @@ static const char *place(const struct host_survey *s, const struct host_path *p,
 }
 
 /*
- * Takes over text and advice. One host's trouble is no failure of the server, so it is never
- * critical, and no command on the server repairs it.
+ * Takes over text and advice, and returns the warning borrowed. It has no repair: the fault is on
+ * the host or in its network, and a name that an initiator claims is no reason to admit it.
  */
-static void add_warning(const struct host_survey *s, const char *kind, unsigned degree,
-			json_t *text, json_t *advice)
+static json_t *add_warning(const struct host_survey *s, const char *kind, unsigned degree,
+			   json_t *text, json_t *advice)
 {
-	json_array_append_new(json_object_get(s->arg, "warnings"),
-			      json_pack("{s:s, s:o, s:s, s:i, s:o, s:o, s:n}", "kind", kind,
-					"subject", json_text(s->initiator), "severity", "warning",
-					"degree", degree, "text", text, "advice", advice,
-					"repair"));
+	json_t *o = json_pack("{s:s, s:o, s:s, s:i, s:o, s:o, s:n}", "kind", kind, "subject",
+			      json_text(s->initiator), "severity", "warning", "degree", degree,
+			      "text", text, "advice", advice, "repair");
+
+	return json_array_append_new(json_object_get(s->arg, "warnings"), o) ? NULL : o;
 }
 
 static bool has_one_left(const struct target_paths *t)
@@ -124,6 +129,72 @@ static json_t *missing_advice(const struct host_survey *s, const struct host_pat
 		place(s, p, where), argument(s));
 }
 
+static json_t *refusal_advice(const struct host_survey *s, const struct host_path *p)
+{
+	const char *name = path_new_name(p);
+
+	if (name && s->host)
+		return json_sprintf(
+			"if it was reinstalled, run 'holdfast host set %s initiators=%s'; "
+			"if it is gone for good, run 'holdfast host forget-paths %s'",
+			s->host, shell_safe(name), s->host);
+	if (name)
+		return json_string("if it was reinstalled, admit the new name with 'holdfast "
+				   "initiator allow'");
+	return json_sprintf("run the output of 'holdfast host script %s' on the host; "
+			    "if the login was a mistake, run 'holdfast host forget-paths %s'",
+			    argument(s), argument(s));
+}
+
+static const char *lun_names(const struct disk_fault *f, char out[PHRASE_MAX])
+{
+	(void)snprintf(out, PHRASE_MAX, "%s and %u more", f->lun, f->luns - 1);
+	return f->luns > 1 ? out : f->lun;
+}
+
+/* It is critical only if the gateways could serve the host, and do not. */
+static void add_unreachable(const struct host_survey *s)
+{
+	const struct disk_fault *f = &s->disks.unreachable;
+	const bool standby = s->disks.standby_only;
+	char where[PHRASE_MAX], luns[PHRASE_MAX];
+	json_t *text, *advice, *o;
+
+	text = json_sprintf("%s cannot use LUN %s: it has no session to %s%s; it lacks a path%s",
+			    s->initiator, lun_names(f, luns), standby ? "the owner" : "target ",
+			    standby ? "" : f->path.target, place(s, &f->path, where));
+	if (standby)
+		advice = json_sprintf(
+			"restore the paths that 'holdfast host paths %s' lists, or use "
+			"'holdfast cluster move' to choose a gateway that all hosts reach",
+			argument(s));
+	else
+		advice = json_sprintf(
+			"check the connection, and run the output of 'holdfast host script %s' on "
+			"the host; "
+			"if it no longer needs the target, run 'holdfast host forget-paths %s'",
+			argument(s), argument(s));
+	o = add_warning(s, "host_disks", MIN(f->luns, DEGREE_MAX), text, advice);
+	if (standby)
+		json_put_string(o, "severity", "critical");
+}
+
+static void add_unregistered(const struct host_survey *s)
+{
+	const struct disk_fault *f = &s->disks.unregistered;
+	char where[PHRASE_MAX], luns[PHRASE_MAX];
+	json_t *text = json_sprintf("%s cannot write to LUN %s through a path%s: its reservation "
+				    "key is registered only on other paths",
+				    s->initiator, lun_names(f, luns), place(s, &f->path, where));
+	json_t *advice =
+		json_string("register the key on all paths: unfence the host again, or restart its "
+			    "cluster service; multipathd needs a reservation_key");
+
+	/* Hosts register their paths one by one. */
+	json_put_int(add_warning(s, "host_key", f->luns, text, advice), "grace_s",
+		     s->boot_us / 1000000);
+}
+
 static void add_warnings(const struct host_survey *s, const struct host_verdict *h)
 {
 	char where[PHRASE_MAX];
@@ -133,17 +204,20 @@ static void add_warnings(const struct host_survey *s, const struct host_verdict 
 			    json_sprintf("the login of %s to %s%s was refused: %s", s->initiator,
 					 *h->refusal->target ? h->refusal->target : "discovery",
 					 place(s, h->refusal, where), h->refusal->why),
-			    json_sprintf("run the output of 'holdfast host script %s' on the host; "
-					 "if the login was a mistake, run 'holdfast host "
-					 "forget-paths %s'",
-					 argument(s), argument(s)));
+			    refusal_advice(s, h->refusal));
+	if (s->disks.unregistered.luns)
+		add_unregistered(s);
 	if (h->state == HOST_LOST)
-		add_warning(s, "host_lost", 0,
-			    json_sprintf("%s has lost all its paths, and did not log out",
-					 s->initiator),
-			    json_sprintf("check the host and its networks; if it is gone for good, "
-					 "run 'holdfast host forget-paths %s'",
-					 argument(s)));
+		add_warning(
+			s, "host_lost", 0,
+			json_sprintf(
+				"%s has lost all its paths, and did not log out; the last was%s",
+				s->initiator, place(s, h->last_lost, where)),
+			json_sprintf("check the host and its networks; if it is gone for good, "
+				     "run 'holdfast host forget-paths %s'",
+				     argument(s)));
+	else if (s->disks.unreachable.luns)
+		add_unreachable(s);
 	else if (h->worst.overdue)
 		add_warning(s, "host_paths", h->worst.overdue, missing_text(s, &h->worst),
 			    missing_advice(s, &h->worst.missing));
@@ -169,8 +243,10 @@ static void add_host(const struct host_survey *s, const struct host_verdict *h)
 json_t *query_hosts_json(void)
 {
 	const struct config *cfg = daemon_cfg();
-	json_t *o = survey_json((struct host_survey){
-		.each_host = add_host, .arg = json_pack("{s:[], s:[]}", "warnings", "list") });
+	json_t *o = survey_json(
+		(struct host_survey){ .each_host = add_host,
+				      .with_disks = true,
+				      .arg = json_pack("{s:[], s:[]}", "warnings", "list") });
 	json_t *list = json_object_get(o, "list"), *listed = json_object(), *row;
 	size_t i;
 
@@ -200,7 +276,7 @@ static void put_if_worse(const struct host_survey *s, const struct host_verdict 
 
 void query_put_host_states(json_t *by_name)
 {
-	struct host_survey s = { .each_host = put_if_worse, .arg = by_name };
+	struct host_survey s = { .each_host = put_if_worse, .with_disks = true, .arg = by_name };
 	const char *name;
 	json_t *o;
 

@@ -6,6 +6,7 @@
 #include "target/net/admit.h"
 #include "target/net/reply.h"
 #include "target/net/request.h"
+#include "target/net/session_path.h"
 #include "target/net/stall.h"
 #include "target/net/tmf.h"
 #include "target/copy/copy.h"
@@ -199,7 +200,8 @@ static void cmd_end(struct conn *c)
 	c->rx.task = NULL;
 	t->out.got = t->out.asked = t->out.bad && !t->run.out ? 0 : c->rx.len;
 	s->bytes_in += c->rx.len;
-	s->cmds++;
+	if (!s->cmds++)
+		session_path_first_command(s, t->cmd.scsi.cdb);
 	switch (session_take_cmdsn(s, t->cmdsn, t->immediate)) {
 	case CMDSN_IGNORE:
 		task_put(t);

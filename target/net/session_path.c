@@ -35,6 +35,14 @@ void session_path_resume(struct session *s, struct paths_lost lost)
 	s->path = is_path(s) ? path_resumes(&key, lost) : NULL;
 }
 
+void session_path_first_command(const struct session *s, const uint8_t *cdb)
+{
+	enum { INQUIRY = 0x12, EVPD = 0x01, REPORT_LUNS = 0xa0 };
+
+	path_first_command(s->path,
+			   cdb[0] == REPORT_LUNS || (cdb[0] == INQUIRY && !(cdb[1] & EVPD)));
+}
+
 static uint32_t checksum(const char *user, const char *secret)
 {
 	return (crc32c_text(user) * 31 + crc32c_text(secret)) ?: 1;
@@ -98,6 +106,9 @@ void session_path_refused(const struct conn *c)
 	/* Initiators get over these by themselves. */
 	if (status == LOGIN_ST_UNAVAILABLE || status == LOGIN_ST_NO_SESSION)
 		return;
-	if (l->discovery || config_target_named(cfg, l->target, 0))
-		path_refused(&key, l->why ?: "");
+	if (!l->discovery && !config_target_named(cfg, l->target, 0))
+		return;
+	path_refused(&key, l->why ?: "");
+	if (*l->initiator && !config_knows_initiator(cfg, l->initiator))
+		path_refused_stranger(&key);
 }

@@ -9,6 +9,7 @@
 
 void session_path_begin(struct session *s);
 void session_path_resume(struct session *s, struct paths_lost lost);
+void session_path_first_command(const struct session *s, const uint8_t *cdb);
 /* Sets s->stale. a: what a login would get now. Call it before s->proof changes. */
 void session_path_renew(struct session *s, const struct access *a);
 void session_path_end(struct session *s, bool stopping);

@@ -41,6 +41,13 @@ const char *host_state_name(enum host_state state)
 	return names[state];
 }
 
+const char *path_new_name(const struct host_path *p)
+{
+	const size_t len = strlen(PATH_RENAMED);
+
+	return strncmp(p->why, PATH_RENAMED, len) != 0 ? NULL : p->why + len;
+}
+
 /* A clock that was set back must not suppress warnings until it has caught up. */
 static uint64_t age(const struct survey *s, uint64_t us)
 {
@@ -147,8 +154,14 @@ static bool is_wanted(const struct survey *s, struct span target)
 			last = p;
 	}
 	if (s->in->may_be_lost && last && last->state == PATH_LOST)
-		return true;
+		return s->in->has_disks(s->in->arg, last->target);
 	return s->working.n ? !reachable : !is_running(s);
+}
+
+/* Whether the host, which has a session, has had its time to bring this path up. */
+static bool has_booted(const struct survey *s, const struct host_path *p)
+{
+	return p->down_us > s->up_us || age(s, s->up_us) >= s->in->boot_us;
 }
 
 static bool is_overdue(const struct survey *s, const struct host_path *p)
@@ -159,19 +172,26 @@ static bool is_overdue(const struct survey *s, const struct host_path *p)
 		return false;
 	if (p->state == PATH_UNUSED)
 		return s->working.n && age(s, p->down_us) >= in->boot_us;
-	/* It was missing before the host or the daemon restarted. */
-	if (p->down_us + in->loss_us <= s->down_us)
+	/*
+	 * It was missing before the host or the daemon restarted. That the sessions of a silent
+	 * host time out one by one does not show this.
+	 */
+	if (p->down_us + in->loss_us <= s->down_us &&
+	    (s->working.n || p->down_us <= MAX(s->lost_us, s->closed_us)))
 		return true;
-	return s->working.n && age(s, p->down_us) >= in->loss_us &&
-	       (p->down_us > s->up_us || age(s, s->up_us) >= in->boot_us);
+	return s->working.n && age(s, p->down_us) >= in->loss_us && has_booted(s, p);
 }
 
 static void expect(const struct survey *s, struct target_paths *t, const struct host_path *p)
 {
+	const bool overdue = p->state != PATH_UP && is_overdue(s, p);
+
 	t->expected++;
 	t->have += p->state == PATH_UP;
-	if (p->state != PATH_UP && is_overdue(s, p) &&
-	    (!t->overdue++ || p->down_us > t->missing.down_us))
+	if (!overdue || !s->working.n || !has_booted(s, p))
+		t->reached |= UINT64_C(1) << p->server;
+	t->cut_off = (t->cut_off | UINT64_C(1) << p->server) & ~t->reached;
+	if (overdue && (!t->overdue++ || p->down_us > t->missing.down_us))
 		t->missing = *p;
 	if (s->in->each_path)
 		s->in->each_path(s->in->arg, p);
@@ -255,7 +275,7 @@ static bool keeps_out(const struct survey *s, const struct host_path *refusal, s
 	if (!in->servers[refusal->server].alive ||
 	    (!is_running(s) && s->closed_us > refusal->down_us))
 		return false;
-	if (!*refusal->target)
+	if (!*refusal->target || path_new_name(refusal))
 		return !s->working.n && s->lost_us < refusal->down_us;
 	for (const struct host_path *p = target.first; p < target.end; p++)
 		if (same_portal(p, refusal) && (p->sessions || p->up_us > refusal->down_us))
@@ -273,6 +293,8 @@ static void judge_logins(const struct survey *s, struct host_verdict *h, struct 
 	for (const struct host_path *p = target.first; p < target.end; p++) {
 		if (p->stale)
 			h->stale = p;
+		if (p->state == PATH_LOST)
+			h->last_lost = later(h->last_lost, p);
 		if (is_path(p))
 			continue;
 		h->last_refusal = later(h->last_refusal, p);

@@ -22,12 +22,16 @@
 enum {
 	PATH_LOSS_US = 10000000, /* for a host to reconnect, or to log out of its other paths */
 	PATH_BOOT_US = 60000000, /* for all logins after a start of the host or of the daemon */
+	PATH_SERVERS_MAX = 63,
 };
+
+/* Begins the `why` of a refusal of another initiator at the host's address. Its name follows. */
+#define PATH_RENAMED "it uses the unknown initiator name "
 
 enum path_state {
 	PATH_UP,
 	PATH_CLOSED,  /* the host logged out or closed the connection */
-	PATH_LOST,    /* the host fell silent, or the daemon ended the session */
+	PATH_LOST,    /* the host fell silent or returned without it, or the daemon ended it */
 	PATH_REFUSED, /* no path, but the last refused login at this portal */
 	PATH_UNUSED,  /* expected, but never seen; only in results */
 };
@@ -58,6 +62,9 @@ struct target_paths {
 	unsigned have, expected;
 	unsigned overdue;	  /* missing for too long, on servers that are alive */
 	struct host_path missing; /* the one of these that went down last */
+	/* Bits by server: all paths to it are overdue, but the host has a session elsewhere. */
+	uint64_t cut_off;
+	uint64_t reached; /* likewise: a path is up, or may still come up */
 };
 
 struct path_input {
@@ -69,6 +76,7 @@ struct path_input {
 	uint64_t now_us, loss_us, boot_us;
 	/* How many portals of a server offer the target to this host. portal: its name, or NULL. */
 	unsigned (*offers)(void *arg, unsigned server, const char *target, const char *portal);
+	bool (*has_disks)(void *arg, const char *target); /* for this host */
 	/* Get each expected path, and then its target, for the time of the call. May be NULL. */
 	void (*each_path)(void *arg, const struct host_path *p);
 	void (*each_target)(void *arg, const struct target_paths *t);
@@ -89,7 +97,7 @@ enum host_state {
 struct host_verdict {
 	enum host_state state;
 	struct target_paths worst;
-	const struct host_path *last_refusal;
+	const struct host_path *last_lost, *last_refusal;
 	const struct host_path *refusal; /* the last one that still keeps the host out */
 	const struct host_path *stale;	 /* a path on which it could not log in again */
 };
@@ -97,6 +105,8 @@ struct host_verdict {
 /* Paths that are no longer offered must be left out of the input; refusals need not. */
 struct host_verdict paths_judge(const struct path_input *in);
 
+/* The name after PATH_RENAMED, or NULL. */
+const char *path_new_name(const struct host_path *p);
 const char *path_state_name(enum path_state state);
 const char *host_state_name(enum host_state state);
 

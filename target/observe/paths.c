@@ -18,13 +18,15 @@
 #include "target/state/state_json.h"
 
 enum {
-	ADDRESS_MAX = 48, /* bytes */
-	WHY_MAX = 160,	  /* bytes */
+	ADDRESS_MAX = 48,				 /* bytes */
+	WHY_MAX = sizeof(PATH_RENAMED) + ISCSI_NAME_MAX, /* bytes */
 	/* Repeated refusals are stored at most this often, because anybody can cause them. */
 	REFUSAL_US = 60000000,
 	/* A path flaps if it breaks so often, each time within FLAP_MS of the last. */
 	FLAPS = 3,
 	FLAP_MS = 600000,
+	STRANGER_REFUSALS = 3, /* at a host's address, before they count as its own */
+	SEARCHES_PER_S = 16,   /* for such a host, because each visits the whole table */
 };
 
 struct path_entry {
@@ -46,12 +48,23 @@ struct host {
 	uint64_t refusal_stored_us;
 	/* reactor_now_ms() when its last session was lost, or 0; and its silence until then. */
 	uint64_t cut_ms, silent_ms;
+	uint64_t joint_cuts; /* cuts.joint before that */
+	uint64_t outage_ms;  /* of an absence that has ended, and may have been a reboot; or 0 */
+	unsigned strangers; /* refusals of unknown initiators at its address since its last login */
 };
 
 static void drop_missing(struct host_row *r);
 static void store(void);
 static struct host_index table = HOST_INDEX(table, sizeof(struct host), drop_missing, store);
 static char file[PATH_MAX];
+
+/* Hosts are rebooted one at a time, so several that fall silent together have an outage. */
+static struct {
+	uint32_t
+		last_host; /* initiator_hash() of the last one that lost all sessions to a target */
+	uint64_t last_ms;  /* when it did; 0: it is back */
+	uint64_t joint;	   /* how often another host followed within PATH_BOOT_US */
+} cuts;
 
 static uint64_t now_us(void)
 {
@@ -97,18 +110,23 @@ static struct path_entry *entry_find(const struct host *h, const char *portal, c
 	return NULL;
 }
 
+static void address_of(const struct path_key *key, char address[ADDRESS_MAX])
+{
+	const char *port = strrchr(key->peer, ':');
+
+	(void)snprintf(address, ADDRESS_MAX, "%.*s", port ? (int)(port - key->peer) : 0, key->peer);
+}
+
 /* A new address replaces one that is down: the host was renumbered. NULL: out of memory. */
 static struct path_entry *entry_get(const struct path_key *key, bool refusal)
 {
 	struct host *h = host_index_get(&table, key->target, key->initiator);
-	const char *port = strrchr(key->peer, ':');
 	char address[ADDRESS_MAX] = "";
 	struct path_entry *e;
 
 	if (!h)
 		return NULL;
-	(void)snprintf(address, sizeof(address), "%.*s", port ? (int)(port - key->peer) : 0,
-		       key->peer);
+	address_of(key, address);
 	e = entry_find(h, key->portal, address, refusal);
 	e = e ?: entry_find(h, key->portal, NULL, refusal);
 	e = e ?: entry_new(h, key->portal);
@@ -117,6 +135,25 @@ static struct path_entry *entry_get(const struct path_key *key, bool refusal)
 	memcpy(e->address, address, sizeof(address));
 	h->kept |= key->configured || e->next;
 	return e;
+}
+
+/* The initiator on its next target, or on its first if h is NULL. */
+static struct host *next_target(const char *initiator, const struct host *h)
+{
+	struct host_row *r = h ? h->row.same_hash
+			       : table.buckets[initiator_hash(initiator) % HOST_INDEX_BUCKETS];
+
+	while (r && strcmp(r->initiator, initiator) != 0)
+		r = r->same_hash;
+	return (struct host *)r;
+}
+
+static bool is_away(const char *initiator)
+{
+	for (const struct host *h = NULL; (h = next_target(initiator, h));)
+		if (h->row.sessions)
+			return false;
+	return true;
 }
 
 static void changed(const struct host *h)
@@ -304,9 +341,62 @@ static struct path_entry *session_add(const struct path_key *key, bool resumes)
 		if (!resumes)
 			e->path.up_us = now_us();
 		e->host->refusal_stored_us = 0;
+		e->host->strangers = 0;
 		changed(e->host);
 	}
 	return e;
+}
+
+/* The path on which it was seen last, if the host closed that; or NULL. */
+static struct host_path *last_closed(const struct host *h)
+{
+	struct host_path *last = NULL;
+
+	for (struct path_entry *e = h->paths; e; e = e->next)
+		if (!last || e->path.seen_us > last->seen_us)
+			last = &e->path;
+	return last && last->state == PATH_CLOSED ? last : NULL;
+}
+
+/*
+ * With the lock, before a login. A host that used several targets at once and left them together
+ * was shut down. Now that it is back, the others count as lost until it logs in there, too.
+ */
+static void expect_other_targets(const struct path_key *key)
+{
+	const struct host *own = host_index_find(&table, key->target, key->initiator);
+	const struct host_path *left = own ? last_closed(own) : NULL;
+
+	if (!left || !key->configured || !is_away(key->initiator))
+		return;
+	for (const struct host *h = NULL; (h = next_target(key->initiator, h));) {
+		struct host_path *p = last_closed(h);
+
+		if (h == own || !p || p->up_us > left->down_us || left->up_us > p->down_us ||
+		    MAX(p->down_us, left->down_us) - MIN(p->down_us, left->down_us) > PATH_BOOT_US)
+			continue;
+		p->state = PATH_LOST;
+		/* A slow shutdown must not shorten the time that the host has for its logins. */
+		for (struct path_entry *e = h->paths; e; e = e->next)
+			if (e->path.state != PATH_REFUSED)
+				e->path.down_us = left->down_us;
+		changed(h);
+	}
+}
+
+/* With the lock. */
+static void report_outage(const struct path_entry *e)
+{
+	struct host *h = e->host;
+
+	if (h->outage_ms)
+		event_report(EVENT("incident", "host_outage", h->row.initiator,
+				   "check the host and its networks"),
+			     "%s had no path to %s on this server for %u s, and returned from %s "
+			     "at portal %s",
+			     h->row.initiator, h->row.target, (unsigned)(h->outage_ms / 1000),
+			     e->address, e->portal);
+	h->outage_ms = 0;
 }
 
 /* With the lock. Reports the faults that were too short to be notified as problems. */
@@ -317,10 +407,11 @@ static void report_return(struct path_entry *e)
 	const uint64_t now = reactor_now_ms(), down_ms = now - h->cut_ms;
 
 	if (h->cut_ms && down_ms + h->silent_ms >= least_ms && down_ms < 2 * PATH_BOOT_US / 1000)
-		event_report(EVENT("incident", "host_outage", h->row.initiator,
-				   "check the host and its networks"),
-			     "%s had no path to %s on this server for %u s", h->row.initiator,
-			     h->row.target, (unsigned)((down_ms + h->silent_ms) / 1000));
+		h->outage_ms = MAX(down_ms + h->silent_ms, 1);
+	if (h->cut_ms && h->joint_cuts != cuts.joint)
+		report_outage(e);
+	if (cuts.last_host == initiator_hash(h->row.initiator))
+		cuts.last_ms = 0;
 	h->cut_ms = 0;
 	if (!e->broke)
 		return;
@@ -335,12 +426,36 @@ static void report_return(struct path_entry *e)
 			     h->row.initiator, e->address, e->portal, e->flaps);
 }
 
+void path_first_command(struct path_entry *e, bool scans)
+{
+	if (!e)
+		return;
+	pthread_mutex_lock(&table.lock);
+	if (scans && e->host->outage_ms) {
+		e->host->outage_ms = 0;
+		for (struct path_entry *other = e->host->paths; other; other = other->next) {
+			other->broke = false;
+			other->flaps = 0;
+		}
+	}
+	report_outage(e);
+	pthread_mutex_unlock(&table.lock);
+}
+
 /* With the lock. A host that ends its last session itself is shutting down. */
 static void note_last_end(struct host *h, enum path_end how, uint64_t silent_us)
 {
-	if (how == PATH_END_LOST) {
+	h->outage_ms = 0;
+	if (how == PATH_END_LOST && h->kept) {
+		const uint32_t host = initiator_hash(h->row.initiator);
+
 		h->cut_ms = reactor_now_ms();
 		h->silent_ms = silent_us / 1000;
+		h->joint_cuts = cuts.joint;
+		cuts.joint += cuts.last_ms && cuts.last_host != host &&
+			      h->cut_ms - cuts.last_ms < PATH_BOOT_US / 1000;
+		cuts.last_host = host;
+		cuts.last_ms = h->cut_ms;
 		return;
 	}
 	for (struct path_entry *e = h->paths; e; e = e->next)
@@ -353,6 +468,7 @@ struct path_entry *path_begins(const struct path_key *key)
 	bool back = false;
 
 	pthread_mutex_lock(&table.lock);
+	expect_other_targets(key);
 	e = session_add(key, false);
 	if (e) {
 		struct paths_lost *lost = &e->host->lost;
@@ -453,17 +569,52 @@ void path_refused(const struct path_key *key, const char *why)
 	unlock_and_write();
 }
 
+/* With the lock. NULL if no host has used that address, or several have, as behind NAT. */
+static struct host *host_at(const char *portal, const char *address)
+{
+	struct host *found = NULL;
+
+	for (unsigned i = 0; i < HOST_INDEX_BUCKETS; i++)
+		for (struct host_row *r = table.buckets[i]; r; r = r->same_hash) {
+			if (!entry_find((struct host *)r, portal, address, false))
+				continue;
+			if (found && strcmp(found->row.initiator, r->initiator) != 0)
+				return NULL;
+			found = (struct host *)r;
+		}
+	return found;
+}
+
+void path_refused_stranger(const struct path_key *key)
+{
+	static uint64_t second, searches;
+	const uint64_t now_s = reactor_now_ms() / 1000;
+	char address[ADDRESS_MAX], initiator[ISCSI_NAME_MAX + 1] = "", why[WHY_MAX];
+	struct host *h;
+
+	address_of(key, address);
+	pthread_mutex_lock(&table.lock);
+	searches = now_s > second ? 1 : searches + 1;
+	second = MAX(second, now_s);
+	h = searches <= SEARCHES_PER_S ? host_at(key->portal, address) : NULL;
+	if (h && is_away(h->row.initiator) && ++h->strangers >= STRANGER_REFUSALS)
+		(void)snprintf(initiator, sizeof(initiator), "%s", h->row.initiator);
+	pthread_mutex_unlock(&table.lock);
+	(void)snprintf(why, sizeof(why), PATH_RENAMED "%s", key->initiator);
+	if (*initiator)
+		path_refused(
+			&(struct path_key){ key->target, initiator, key->portal, key->peer, true },
+			why);
+}
+
 void paths_forget_missing(const char *initiator)
 {
 	pthread_mutex_lock(&table.lock);
-	for (unsigned i = 0; i < HOST_INDEX_BUCKETS; i++)
-		for (struct host *h = (struct host *)table.buckets[i]; h;
-		     h = (struct host *)h->row.same_hash)
-			if (!strcmp(h->row.initiator, initiator)) {
-				drop_missing(&h->row);
-				h->lost = (struct paths_lost){ 0 };
-				changed(h);
-			}
+	for (struct host *h = NULL; (h = next_target(initiator, h));) {
+		drop_missing(&h->row);
+		h->lost = (struct paths_lost){ 0 };
+		changed(h);
+	}
 	unlock_and_write();
 }
 

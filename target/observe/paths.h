@@ -4,7 +4,8 @@
  * path_rules.h. A worker writes the table to the file host-paths in state_dir (path_json.h) after
  * each change; nothing waits for that. The file also carries it over a handover.
  *
- * Functions that change the table run on a reactor, which takes the mutex at login and logout only.
+ * Functions that change the table run on a reactor, which takes the mutex only at the login, the
+ * first command and the end of a session.
  */
 #ifndef TARGET_OBSERVE_PATHS_H
 #define TARGET_OBSERVE_PATHS_H
@@ -34,6 +35,11 @@ struct path_entry *path_begins(const struct path_key *key);
 /* The same for a session that the previous program has handed over. */
 struct path_entry *path_resumes(const struct path_key *key, struct paths_lost lost);
 struct paths_lost paths_lost(const struct path_entry *e);
+/*
+ * The session's first SCSI command. scans: it looks for LUNs. A host that returns with that has
+ * rebooted; one that goes on using its disks had an outage.
+ */
+void path_first_command(struct path_entry *e, bool scans);
 /* One more, or one less, of its sessions could not log in again. */
 void path_count_stale(struct path_entry *e, bool stale);
 
@@ -43,6 +49,11 @@ void path_ends(struct path_entry *e, enum path_end how, uint64_t silent_us);
 
 /* Records a refused login, if the host is configured or in the table. */
 void path_refused(const struct path_key *key, const char *why);
+/*
+ * An unknown initiator was refused. If that repeats at an address which only one host has used, and
+ * this host is away, it was probably reinstalled: records a refusal of it, with PATH_RENAMED.
+ */
+void path_refused_stranger(const struct path_key *key);
 /* Drops the refusals of an initiator, and its paths that are down. */
 void paths_forget_missing(const char *initiator);
 

@@ -2,7 +2,8 @@
 """Expected and actual paths, refused hosts, and the commands that would cut a host off. tests/unit/test_paths.c has the timing."""
 import time
 
-from command import CommandTest, main, soon
+import nexus
+from command import IQN, CommandTest, main, soon
 from redundancy_fixture import Host, TwoNetworks
 
 
@@ -76,6 +77,127 @@ class Paths(TwoNetworks, CommandTest):
         self.restart()
         self.a.connect(self)
         self.becomes("lost", "host_lost")
+        self.assertRegex(self.problem()["text"], "a has lost all .* at portal net[12]$")
+
+    def problem(self):
+        problem, = self.request(cmd="status")["problems"]
+        self.assertEqual((problem["subject"], problem["repair"]), (self.a.initiator, None))
+        return problem
+
+    def await_sessions(self, count):
+        soon(lambda: self.request(cmd="status")["sessions"] == count)
+
+    def reboot(self, *hosts):
+        for host in self.a, *hosts:
+            host.log_out()
+        self.await_sessions(0)
+        self.a.connect(self)
+
+    def second_target(self):
+        self.text("target", "add", f"{IQN}:quorum", "hosts=a")
+        self.text("lun", "add", "quorum", "vote", "backend=memory", "size=1M")
+        return Host(self, "a", target=f"{IQN}:quorum")
+
+    def test_a_host_returns_to_one_target(self):
+        quorum = self.second_target()
+        self.reboot()
+        self.becomes("ok")  # it has never used that target
+        quorum.connect(self)
+        for event in lambda: self.reboot(quorum), self.reboot, self.restart:
+            event()
+            self.a.connect(self)
+            self.becomes("degraded", "host_disks")
+        self.assertRegex(self.problem()["text"], "a cannot use LUN vote: it has no session to target .*quorum;.* portal net")
+        quorum.connect(self)
+        self.becomes("ok")
+        self.reboot(quorum)
+        self.becomes("degraded", "host_disks")
+        self.text("lun", "remove", "--force", "vote")
+        self.becomes("ok")
+
+    def test_targets_that_are_used_on_demand(self):
+        quorum = self.second_target()
+        quorum.connect(self)
+        quorum.log_out()
+        self.await_sessions(2)
+        self.becomes("ok")
+        self.a.log_out()
+        self.await_sessions(0)
+        self.text("host", "forget-paths", "a")
+        for host in [quorum, self.a] * 2:
+            host.connect(self)
+            self.becomes("ok")
+            host.log_out()
+            self.await_sessions(0)
+
+    def test_key_on_one_path(self):
+        one, two, b = (self, 1), (self, 2), Host(self, "b", cards=[1])
+        b.connect(self)
+        for kind in 1, 8, 7, 6, 5:
+            self.a.does(one, "register", "0xa")
+            self.a.does(one, "clear", "0xa")
+            self.a.does(one, "register", "0xa")
+            self.becomes("ok")
+            self.a.does(one, "reserve", "0xa", kind)
+            self.becomes(*["ok"] if kind == 1 else ["degraded", "host_key"])
+        self.assertFalse(self.a.writes_through(two))
+        self.assertIn("a cannot write to LUN disk through a path at portal net2", self.problem()["text"])
+        self.a.isid = 2
+        self.reboot(b)
+        self.becomes("ok")  # its key is that of an earlier session
+        self.a.does(two, "register", "0xa")
+        self.assertIn("portal net1", self.problem()["text"])
+        self.a.does(one, "register", "0xa")
+        other_vm, doctor = Host(self, "a"), Host(self, "doctor")
+        other_vm.isid, doctor.isid, doctor.initiator = 3, 0x4844, self.a.initiator
+        for host in other_vm, doctor, b:
+            host.connect(self)
+        self.becomes("ok")
+        b.does(one, "register", "0xb")
+        b.does(one, "preempt", "0xb", "0xa")
+        self.becomes("ok")
+
+    def test_a_host_has_time_to_register(self):
+        self.daemon.command = ("env", "-u", "HOLDFAST_PATHS_FAST", *self.daemon.command)
+        self.restart()
+        self.a.connect(self)
+        self.a.does((self, 1), "register", "0xa")
+        self.a.does((self, 1), "reserve", "0xa", 5)
+        self.becomes("degraded")
+
+    def test_reinstalled_host(self):
+        new = Host(self, "a")
+        new.initiator = f"{IQN}:fresh"
+        self.a.log_out()
+        soon(lambda: new.connect(self) or self.request(cmd="status")["problems"])
+        self.becomes("refused", "host_refused")
+        self.assertRegex(self.problem()["text"], f"login of .*a to .*kvm from .* unknown initiator name {new.initiator}")
+        self.text(*self.problem()["advice"].split("'")[1].split()[1:])
+        new.connect(self)
+        self.becomes("ok")
+
+    def test_a_reboot_is_no_outage(self):
+        def vanish(first_command, *hosts):
+            for host in hosts:
+                host.lose(list(host.sessions))
+            self.await_sessions(4 - 2 * len(hosts))
+            for host in hosts:
+                host.connect(self)
+                nexus.ask(host.sessions[self, 1], 0, first_command, True)
+                host.writes()
+
+        def incidents():
+            return [(e["kind"], e["subject"][-1]) for e in self.request(cmd="history")["events"] if e["event"] == "incident"]
+        inquiry, report_luns, b = "120000002400", "a00000000000000002000000", Host(self, "b")
+        b.connect(self)
+        for _ in range(3):
+            vanish(inquiry, self.a)
+            vanish(report_luns, b)
+        vanish("00" * 6, b)
+        soon(incidents)
+        self.assertEqual(incidents(), [("host_outage", "b")])
+        vanish(report_luns, self.a, b)
+        soon(lambda: sorted(incidents()) == [("host_outage", name) for name in "abb"])
 
     def test_strangers(self):
         Host(self, "stranger").connect(self)

@@ -18,7 +18,7 @@ enum { NOW = 1000, LOSS = 10, BOOT = 60 };
 #define LOST(t, p, at, ...)	  DOWN(t, p, at, .state = PATH_LOST, __VA_ARGS__)
 #define REFUSED(t, p, at)	  DOWN(t, p, at, .state = PATH_REFUSED)
 
-/* The verdict has "!" if a path is overdue. */
+/* The verdict has "!" if a path is overdue, and "#" with the bits of `cut_off`. */
 static const struct row {
 	const char *what, *verdict;
 	struct host_path paths[5];
@@ -42,13 +42,21 @@ static const struct row {
 	{ "daemon restarted", "connecting 0/2", { LOST("t", "a", 941), LOST("t", "b", 941) } },
 	{ "restarted on one path", "degraded 0/2!", { LOST("t", "a", NOW), LOST("t", "b", 5) } },
 	{ "cut off", "lost 0/1", { LOST("t", "a", 940) } },
+	{ "sessions time out one by one",
+	  "connecting 0/2",
+	  { PATH("t", "a", .state = PATH_LOST, .down_us = 980, .seen_us = 950),
+	    PATH("t", "b", .state = PATH_LOST, .down_us = 994, .seen_us = 964) } },
+	{ "target without disks", "ok 1/1", { UP("t", "a", 1), LOST("empty", "a", 5) } },
+	{ "booting, with a dead card",
+	  "degraded 0/1!",
+	  { UP("t", "a", 999, .down_us = 900), LOST("u", "b", 5) } },
 	{ "stranger vanished", "off 0/1", { LOST("t", "a", 5) }, .stranger = true },
 	{ "two sessions behind NAT",
 	  "degraded 1/2!",
 	  { UP("t", "a", 1, .broken = 1, .broken_us = 5) } },
 	{ "target left", "ok 1/1", { UP("t", "a", 1), CLOSED("u", "a", 5) } },
 	{ "target left, restart", "connecting 0/1", { LOST("t", "a", NOW), CLOSED("u", "a", 5) } },
-	{ "target lost", "degraded 0/1!", { UP("t", "a", 1), LOST("u", "a", 5) } },
+	{ "target lost", "degraded 0/1! #1", { UP("t", "a", 1), LOST("u", "a", 5) } },
 	{ "first target is back", "connecting 0/1", { UP("t", "a", 950), LOST("u", "a", 900) } },
 	{ "stranger lost a target",
 	  "ok 1/1",
@@ -57,7 +65,7 @@ static const struct row {
 	{ "target left on one path",
 	  "ok 1/1",
 	  { UP("only-a", "a", 1), CLOSED("u", "a", 50), LOST("u", "b", 5) } },
-	{ "target unreachable", "degraded 0/1!", { UP("t", "a", 1), LOST("u", "b", 5) } },
+	{ "target unreachable", "degraded 0/1! #1", { UP("t", "a", 1), LOST("u", "b", 5) } },
 	{ "a portal for each target", "ok 1/1", { UP("t", "a", 1), UP("u", "b", 1) } },
 	{ "second target on one path",
 	  "degraded 1/2!",
@@ -80,7 +88,7 @@ static const struct row {
 	{ "discovery refused", "refused 0/0", { REFUSED("", "a", 5) } },
 	{ "discovery not needed", "ok 1/1", { REFUSED("", "a", 5), UP("t", "a", 1) } },
 	{ "secret changed", "degraded 1/1", { UP("t", "a", 1, .stale = 1) } },
-	{ "one of two gateways", "degraded 1/2!", { UP("t", "a", 1) }, PEER_ALIVE },
+	{ "one of two gateways", "degraded 1/2! #2", { UP("t", "a", 1) }, PEER_ALIVE },
 	{ "single card, gateways",
 	  "ok 2/2",
 	  { UP("t", "a", 1), UP("t", "a", 1, .server = 1) },
@@ -102,21 +110,28 @@ static unsigned offers(void *arg, unsigned server, const char *target, const cha
 	return portal ? 1 : 2;
 }
 
+static bool has_disks(void *arg, const char *target)
+{
+	return strcmp(target, "empty") != 0;
+}
+
 static void test_rules(void)
 {
 	for (const struct row *r = rows; r < rows + sizeof(rows) / sizeof(*rows); r++) {
 		const struct path_server servers[] = { { "1", true },
 						       { "2", r->peer == PEER_ALIVE } };
 		struct path_input in = { r->paths, 0,	 !r->stranger, servers, r->peer ? 2 : 1,
-					 NOW,	   LOSS, BOOT,	       offers };
+					 NOW,	   LOSS, BOOT,	       offers,	has_disks };
 		struct host_verdict h;
 		char verdict[64];
 
 		while (r->paths[in.npaths].target)
 			in.npaths++;
 		h = paths_judge(&in);
-		(void)snprintf(verdict, sizeof(verdict), "%s %u/%u%s", host_state_name(h.state),
-			       h.worst.have, h.worst.expected, h.worst.overdue ? "!" : "");
+		(void)snprintf(verdict, sizeof(verdict), "%s %u/%u%s%s%.0u",
+			       host_state_name(h.state), h.worst.have, h.worst.expected,
+			       h.worst.overdue ? "!" : "", h.worst.cut_off ? " #" : "",
+			       (unsigned)h.worst.cut_off);
 		if (strcmp(verdict, r->verdict) != 0)
 			printf("%s: %s\n", r->what, verdict);
 		CU_ASSERT_STRING_EQUAL(verdict, r->verdict);
@@ -171,6 +186,25 @@ static void test_sessions_on_one_path(void)
 	CU_ASSERT_EQUAL(count(PATH_LOST), 0);
 }
 
+static void test_strangers_at_an_address(void)
+{
+	struct path_entry *running = path_begins(KEY("running", "[::1]:7", true));
+
+	path_ends(path_begins(KEY("nat1", "[::2]:7", true)), PATH_END_LOGOUT, 0);
+	path_ends(path_begins(KEY("nat2", "[::2]:8", true)), PATH_END_LOGOUT, 0);
+	path_ends(path_begins(KEY("off", "[::3]:7", true)), PATH_END_LOGOUT, 0);
+	for (unsigned i = 0; i < 3; i++) {
+		path_refused_stranger(KEY("new", "[::1]:9", false));
+		path_refused_stranger(KEY("new", "[::2]:9", false));
+		path_refused_stranger(KEY("new", "[::4]:9", false));
+		CU_ASSERT_EQUAL(count(PATH_REFUSED), 0);
+		path_refused_stranger(KEY("new", "[::3]:9", false));
+	}
+	CU_ASSERT_EQUAL(count(PATH_REFUSED), 1);
+	path_ends(running, PATH_END_LOGOUT, 0);
+	paths_forget();
+}
+
 static void test_memory_is_bounded(void)
 {
 	struct path_entry *stays = path_begins(KEY("stays", "[::1]:7", true));
@@ -214,4 +248,4 @@ static void test_format_1(void)
 }
 
 UNIT_MAIN("paths", UNIT(test_rules), UNIT(test_addresses), UNIT(test_sessions_on_one_path),
-	  UNIT(test_memory_is_bounded), UNIT(test_format_1))
+	  UNIT(test_strangers_at_an_address), UNIT(test_memory_is_bounded), UNIT(test_format_1))
