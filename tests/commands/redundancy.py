@@ -98,6 +98,35 @@ class Model:
         host.log_out()
         return self.live_hosts()
 
+    def start_whole(self, host):
+        while self.repairs:
+            self.repair()
+        host.running = True
+        self.check()
+
+    def await_problems(self, *kinds):
+        for server in self.running():
+            self.eventually(lambda s=server: self.assertEqual(tuple(p["kind"] for p in s.request(cmd="status")["problems"]), kinds))
+
+    def miss_target(self, host):
+        """It reboots, and returns to only one of two targets. Then the other is removed."""
+        self.start_whole(host)
+        name = f"t{self.random.getrandbits(32)}"
+        other = Host(self, host.name, host.cards, f"{TARGET}-{name}")
+        other.secret = host.secret
+        (self.dir / f"{name}.img").write_bytes(b"\1" * (1 << 20))
+        self.command("target", "add", other.target, f"hosts={host.name}")
+        self.command("lun", "add", other.target, name, "size=1M", *self.store(name))
+        self.eventually(lambda: other.connect(*self.running()) or self.assertEqual(other.sessions.keys(), host.sessions.keys()))
+        other.log_out()
+        host.log_out()
+        soon(lambda: not any(host.initiator in server.text("--json", "session", "list") for server in self.running()))
+        host.connect(*self.running())
+        self.await_problems("host_disks")
+        self.command("lun", "remove", "--force", name)
+        self.command("target", "remove", "--force", other.target)
+        return self.live_hosts()
+
     def upgrade(self, _):
         self.command("upgrade", "--force")
         return self.live_hosts()
@@ -121,7 +150,7 @@ class Model:
 
     def steps(self):
         return [self.break_path, self.break_path, self.break_secret, self.break_disk, self.switch_host, self.reboot_host, self.upgrade,
-                self.break_server]
+                self.break_server, self.miss_target]
 
     # ---- properties
 
@@ -246,6 +275,20 @@ class Gateways(Model, deployment_fixture.Gateways):
         self.eventually(lambda: self.assertTrue(not promised or all(host.writes() for host in writers)))
         return self.live_hosts()
 
+    def cut_from_gateway(self, host):
+        def is_judged():
+            self.check_status()
+            self.assertEqual({g.request(cmd="status")["health"] for g in self.gateways}, {"warning" if host.writes() else "critical"})
+        self.start_whole(host)
+        host.cut_from(self.random.choice(self.gateways))
+        self.repairs[host.name, "gateway"] = host.unreachable.clear
+        self.eventually(is_judged)
+        self.repair()
+        return self.live_hosts()
+
+    def steps(self):
+        return [*super().steps(), self.cut_from_gateway]
+
     def check_can_stop(self):
         for gateway in self.running():
             reasons = gateway.request(cmd="can-stop")["reasons"]
@@ -253,6 +296,23 @@ class Gateways(Model, deployment_fixture.Gateways):
                 self.assertEqual(reasons, [])
             elif any({server for server, _ in host.sessions} == {gateway} for host in self.all_hosts):
                 self.assertTrue(reasons)
+
+    def test_no_gateway_that_all_hosts_reach(self):
+        a, b = Host(self, "a"), Host(self, "b")
+        for host, gateway in (b, self.standby), (a, self.owner):
+            host.connect(*self.gateways)
+            host.cut_from(gateway)
+        self.await_problems("host_disks", "host_paths")
+        self.assertRegex(self.standby.holdfast("status", "--check").out, "CRITICAL.*a cannot use LUN disk: .* owner; .* on gateway gw1")
+
+    def test_keys_on_standby_paths(self):
+        host = Host(self, "a", cards=[1])
+        host.connect(*self.gateways)
+        host.does((self.owner, 1), "register", "0xa")
+        host.does((self.owner, 1), "reserve", "0xa", 5)
+        self.eventually(lambda: self.assertIn("cannot write to LUN disk through a path on gateway gw2", self.owner.text("status")))
+        host.does((self.standby, 1), "register", "0xa")
+        self.await_problems()
 
     def test_a_new_gateway_needs_sessions(self):
         host = Host(self, "a")
