@@ -267,8 +267,10 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	redundant portals for every target that it uses, and as many portals on each gateway.
 
 	A missing path is a problem after 10 s, or 60 s after the host's first login. So is a
-	configured host that is refused by a target which admits it, that has lost all paths for 60 s
-	without closing them, or whose sessions have outdated CHAP credentials.
+	configured host that is refused (also under a new IQN at its address), that has lost all paths
+	for 60 s without closing them, or has outdated CHAP credentials. *host_disks*: a running host
+	has not returned to a target, or (critical) reaches only standby gateways. *host_key*: for 60 s,
+	only some of its paths are registered under a reservation of type 5 to 8.
 
 *host forget-paths* _HOST_
 	Forgets the host's refusals and the paths that are down, as after a network card was removed.
