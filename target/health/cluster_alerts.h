@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One message for a problem that all gateways see. Each gateway keeps its own alerts (alerts.h), and
- * counts a change as delivered once another one has sent it. It waits up to CLUSTER_TURN_MS for a
- * gateway whose name sorts first. So no failure of that one loses a message.
+ * One message for a problem that all gateways see. Each gateway keeps its own alerts (alerts.h),
+ * and counts a change as delivered once another one has sent it. It waits up to CLUSTER_TURN_MS for
+ * a gateway whose name sorts first. So no failure of that one loses a message.
  *
  * Gateways exchange a note in their reports (cluster/host_reports.h). Members may only be added:
  *

@@ -3,8 +3,8 @@
  * Sends notifications when the health state changes (alerts.h). The control thread polls the
  * status. A message and the file below have separate jobs, so a hung state_dir delays no message.
  * Each channel (notify_send.h) has its own state, so one that fails does not affect the others.
- * Incidents (incidents.h) have their own messages, which do not wait after a start. The heartbeat URL
- * is requested every minute, whatever the health state. Gateways with a shared configuration
+ * Incidents (incidents.h) have their own messages, which do not wait after a start. The heartbeat
+ * URL is requested every minute, whatever the health state. Gateways with a shared configuration
  * coordinate their mails and webhooks (cluster_alerts.h).
  *
  * notified.json in state_dir has the delivered problems, so that the next daemon does not repeat
