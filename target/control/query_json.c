@@ -10,6 +10,7 @@
 
 #include "backends/backing.h"
 #include "scsi/inquiry.h"
+#include "target/health/short_names.h"
 #include "target/loop/buf.h"
 #include "target/net/net.h"
 #include "target/control/query_paths.h"
@@ -357,8 +358,10 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_object_set_new(o, "witness", witness);
 	free(lus);
 	query_sessions_free(&q);
-	if (problems_publish(o, begun_ns))
+	if (problems_publish(o, begun_ns)) {
+		short_names_apply(daemon_cfg(), json_object_get(o, "problems"));
 		return o;
+	}
 	json_decref(o);
 	return NULL;
 }
@@ -615,6 +618,20 @@ static json_t *lu_json(const struct query_lu *q)
 	return o;
 }
 
+static json_t *one_path_with_texts(void)
+{
+	json_t *list = query_one_path_json(), *o;
+	size_t i;
+
+	json_array_foreach(list, i, o)
+		json_object_set_new(o, "text",
+				    json_sprintf("%s has one path left to %s, and had %u",
+						 json_get_text(o, "initiator"),
+						 json_get_text(o, "target"),
+						 (unsigned)json_get_int(o, "had")));
+	return short_names_apply(daemon_cfg(), list);
+}
+
 json_t *query_lus_json(const struct lu *only)
 {
 	unsigned n;
@@ -628,7 +645,7 @@ json_t *query_lus_json(const struct lu *only)
 	for (unsigned i = 0; i < n; i++)
 		json_array_append_new(a, lu_json(&v[i]));
 	json_object_set_new(o, "luns", a);
-	json_object_set_new(o, "one_path", query_one_path_json());
+	json_object_set_new(o, "one_path", one_path_with_texts());
 	json_object_set_new(o, "slow_modes", slow_modes_json(v, n));
 	free(v);
 	return o;

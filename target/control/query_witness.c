@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "target/control/control_job.h"
+#include "target/health/short_names.h"
 #include "target/observe/history.h"
 #include "target/manage/open.h"
 #include "target/state/journal.h"
@@ -219,7 +220,7 @@ static json_t *warnings_json(const struct take *t)
 		json_array_append_new(a, warning_json(witness_warning_name(i), json_text(text),
 						      witness_warning_advice(which)));
 	}
-	return a;
+	return short_names_apply(daemon_cfg(), a);
 }
 
 static json_t *space_json(const struct witness_view *v, enum witness_space i)
@@ -315,7 +316,7 @@ static void put_story(json_t *o, const struct take *t)
 	for (char *rest = story, *line; (line = strsep(&rest, "\n"));)
 		if (*line)
 			json_array_append_new(a, json_text(line));
-	json_object_set_new(o, "story", a);
+	json_object_set_new(o, "story", short_names_apply(daemon_cfg(), a));
 }
 
 typedef void put_fn(json_t *o, const struct take *t);
@@ -586,7 +587,7 @@ static json_t *log_json(const struct lu *lu, const struct query_witness_log *q)
 	t.text = calloc(t.cap + 1, sizeof(*t.text));
 	if (t.text && t.cap)
 		err = log_read(lu, &t, &bad);
-	json_object_set_new(o, "entries", tail_json(&t));
+	json_object_set_new(o, "entries", short_names_apply(daemon_cfg(), tail_json(&t)));
 	json_put_int(o, "sequence", t.seq);
 	json_put_int(o, "damaged_lines", bad);
 	json_put_string(o, "error", err ? strerror(-err) : NULL);

@@ -9,6 +9,7 @@
 #include "target/control/control_cmd.h"
 #include "target/control/query.h"
 #include "target/control/query_witness.h"
+#include "target/health/short_names.h"
 
 /*
  * A file system that is gone can be behind thousands of LUNs. Keeps the first few items of each
@@ -46,6 +47,18 @@ static void problems_limit(json_t *o)
 	json_object_set_new(o, "problem_groups", list_limit(o, "problems", "group"));
 }
 
+/* The tables must name a host as the daemon's sentences do. */
+static void hosts_mark_named(json_t *hosts)
+{
+	json_t *h;
+	size_t i;
+
+	json_array_foreach(hosts, i, h)
+		if (!strcmp(short_name_of(daemon_cfg(), json_get_text(h, "initiator")),
+			    json_get_text(h, "host")))
+			json_put_bool(h, "named", true);
+}
+
 static void paths_count(json_t *nodes)
 {
 	json_t *n, *p;
@@ -72,6 +85,7 @@ char *page_now(size_t *len)
 		return NULL;
 	json_decref(list_limit(o, "troubles", "state")); /* "luns" has their numbers */
 	problems_limit(o);
+	hosts_mark_named(json_object_get(json_object_get(o, "hosts"), "list"));
 	snapshots = json_object_get(o, "snapshots");
 	if (json_is_object(snapshots))
 		json_object_set_new(snapshots, "kinds", list_limit(snapshots, "warnings", "kind"));

@@ -283,7 +283,7 @@ class Tasks(ServerTest):
         b.close()
         soon(lambda: holdfast("status")["sessions"] == 1)
         ui.click("Why did the cluster fail over?")
-        ui.sees(f"{IQN}:b took this disk from {IQN}:a", "Last change of owner")
+        ui.sees("b took this disk from a at", "Last change of owner")
         ui.sees("PREEMPT", "Timeline")
         ui.look("witness")
         ui.menu("Remove stale registrations", "Reservations")

@@ -444,14 +444,14 @@ if have python3; then
 	hf status
 	ok "nobody has lost a path" [ "$(grep -c 'path left' "$out")" = 0 ]
 	ok "n1 loses one of two" told dropped drop 1
-	one_left() { hf status; shows "^ +WARNING: $IQN:n1 has one path left to $IQN:cluster1, and had 2"; }
+	one_left() { hf status; shows "^ +WARNING: $IQN:n1 has one path left to cluster1, and had 2"; }
 	ok "status warns" soon one_left
 	hf lun list
 	ok "so does lun list" shows "^WARNING: $IQN:n1 has one path left"
 	hf --json status
 	ok "in JSON" json ".one_path | length == 1 and .[0].initiator == \"$IQN:n1\" and .[0].had == 2 and .[0].for_s >= 10"
 	hf status --check
-	ok "and status --check" grep -q "WARNING: $IQN:n1 has one path left to $IQN:cluster1" "$out"
+	ok "and status --check" grep -q "WARNING: $IQN:n1 has one path left to cluster1" "$out"
 	tell open $IQN:cluster1 $IQN:n1 2
 	ok "n1 comes back" [ "${answer% *}" = open ]
 	hf status

@@ -29,7 +29,7 @@ done
 hf --json status
 ok "JSON" json ".duplicate_initiators == [{initiator: \"$IQN:twin\", isid: \"800000000001\", target: \"$IQN:many\", group: 1,
 	addresses: [\"127.0.0.2\", \"127.0.0.3\"], replacements: 21}]"
-text="127.0.0.2 and 127.0.0.3 both log in to $IQN:many as $IQN:twin"
+text="127.0.0.2 and 127.0.0.3 both log in to many as $IQN:twin"
 hf status
 ok "status" shows "WARNING: $text"
 hf status --check

@@ -80,6 +80,13 @@ function showLines(parent, lines) {
 // "iqn.1991-05.com.microsoft:hv1.example.com" is hv1.example.com for people, unless another host has that name, too.
 const IQN = /iqn\.\d{4}-\d\d\.[^\s:,]+:[^\s,()]+/gu;
 const sameTail = new Map();
+// The names from the configuration, by initiator. They take precedence.
+const hostNames = new Map();
+
+function noteHostNames(now) {
+	hostNames.clear();
+	for (const host of now.hosts?.list ?? []) if (host.named) hostNames.set(host.initiator, host.host);
+}
 
 function tailOf(name) {
 	const tail = name.slice(name.indexOf(":") + 1);
@@ -94,8 +101,9 @@ function knowName(name) {
 
 function shortName(name) {
 	knowName(name);
+	if (hostNames.has(name)) return hostNames.get(name);
 	const tail = tailOf(name);
-	return sameTail.get(tail).size === 1 ? tail : name;
+	return sameTail.get(tail).size === 1 && ![...hostNames.values()].includes(tail) ? tail : name;
 }
 
 // The same for each name within a sentence of the daemon.

@@ -35,6 +35,7 @@ function gotNow(now) {
 	document.body.classList.remove("stale");
 	setText(byId("server"), `on ${now.host}`);
 	setText(byId("fresh"), daemon.time);
+	noteHostNames(now);
 	showClusters(now);
 	showVerdict(now);
 	noteChanges(now);

@@ -207,6 +207,7 @@ void cli_show_notified(FILE *out, json_t *result)
 
 static void show_one_path(FILE *out, json_t *hosts)
 {
+	char text[1024];
 	json_t *o;
 	size_t i;
 
@@ -216,9 +217,13 @@ static void show_one_path(FILE *out, json_t *hosts)
 				json_array_size(hosts) - i);
 			break;
 		}
-		fprintf(out, "WARNING: %s has one path left to %s, and had %lld\n",
-			TEXT(o, "initiator", CLI_TEXT), TEXT(o, "target", CLI_TEXT),
-			number(o, "had"));
+		if (cli_at(o, "text"))
+			fprintf(out, "WARNING: %s\n",
+				cli_text(cli_at(o, "text"), CLI_TEXT, text, sizeof(text)));
+		else /* daemons up to 0.5.0 */
+			fprintf(out, "WARNING: %s has one path left to %s, and had %lld\n",
+				TEXT(o, "initiator", CLI_TEXT), TEXT(o, "target", CLI_TEXT),
+				number(o, "had"));
 	}
 }
 
