@@ -7,6 +7,7 @@
 #include "target/control/control_route.h"
 #include "target/health/cluster_alerts.h"
 #include "target/health/problems.h"
+#include "target/health/short_names.h"
 #include "target/health/timeline.h"
 #include "target/log/log.h"
 
@@ -168,6 +169,7 @@ json_t *control_history(struct control_request *rq)
 	others = control_ask_others(rq, json_copy(rq->whole));
 	err = timeline_read(since > 0 ? (uint64_t)since : 0, events);
 	visit_begin(rq->visit);
+	short_names_apply(daemon_cfg(), events);
 	if (err)
 		answer = control_error("failed", "check state_dir",
 				       "the history cannot be read: %s", strerror(-err));
