@@ -18,6 +18,7 @@
 #include "target/health/incidents.h"
 #include "target/health/notify_send.h"
 #include "target/health/problems.h"
+#include "target/health/short_names.h"
 #include "target/health/timeline.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
@@ -209,9 +210,9 @@ static struct delivery *delivery_start(const struct config *cfg, enum notify_cha
 	d->cfg = config_share(cfg);
 	d->channel = channel;
 	if (incidents) {
-		d->incidents = json_deep_copy(incidents);
+		d->incidents = short_names_apply(cfg, json_deep_copy(incidents));
 		if (d->incidents)
-			alerts_incident_message(alerts, incidents, d->host, &d->message);
+			alerts_incident_message(alerts, d->incidents, d->host, &d->message);
 		d->state = health_name(d->message.level);
 	} else if (alerts) {
 		alerts_message(alerts, d->host, &d->message);

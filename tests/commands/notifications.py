@@ -17,6 +17,7 @@ import urllib.parse
 
 import deployment_fixture
 from command import CommandTest, main, soon
+from redundancy_fixture import Host, TwoNetworks
 from service import STORED, ServiceTest, guide
 
 PASSWORD, TOKEN = 'pa"ss\\ #:wörd-3f9a', "/hook/[t0ken-77c1]"
@@ -250,6 +251,30 @@ class Alerts(Mocks, CommandTest):
         self.config.chmod(0o644)
         for key in "webhook=-", "heartbeat=-":
             self.assertIn("others can read", self.holdfast("notify", "set", key, stdin=self.url).err)
+
+
+class Wording(Mocks, TwoNetworks, CommandTest):
+    def make_daemon(self):
+        super().make_daemon(["HOLDFAST_NOTIFY_FAST=1"])
+
+    def test_a_mail_names_host_network_and_advice(self):
+        hosts = {name: Host(self, name) for name in "ab"}
+        for host in hosts.values():
+            host.connect(self)
+        self.set_both(self)
+        for network, (name, host) in enumerate(hosts.items(), 1):
+            host.unplug(network)
+            soon(lambda: self.mails("New", f"WARNING: {name} has "))
+            self.assertRegex(self.mails("New", f"WARNING: {name} has ")[0],
+                             f"to kvm.* portal net{network}.*\n  advice: .*forget-paths {name}'")
+            self.assertRegex(str([mail["Subject"] for mail in self.smtp.received]), f": {name} has [^']* portal net{network}")
+        host.unplug(1)
+        soon(lambda: self.request(cmd="status")["sessions"] == 1)
+        host.unplugged.clear()
+        host.connect(self)
+        soon(lambda: self.mails("Incidents", ": b had no path to kvm") and " b had no path to kvm" in self.text("history"))
+        self.assertIn("WARNING: a has one path left to kvm", self.text("lun", "list"))
+        self.assertNotIn("iqn.", str([self.mails("", ""), self.hook.received, self.text("history")]))
 
 
 class Failover(Mocks):
