@@ -124,7 +124,9 @@ class History(TwoNetworks, CommandTest):
         self.does(a, 1, "reserve", "0xa", 5)
         self.does(b, 1, "register", "0xb")
         self.does(b, 1, "preempt", "0xb", "0xa")
-        soon(lambda: self.sent(f"{b.initiator} took the disk from {a.initiator}") and "owner" in self.events("witness"))
+        soon(lambda: self.sent(": b took the disk from a,") and "owner" in self.events("witness"))
+        self.assertIn("  b took this disk from a at ", self.text("witness", "explain"))
+        soon(lambda: ": b owns the disk now" in self.text("witness", "log"))
 
     def alert_despite(self, fault):
         self.stored("events.0", '"start"')

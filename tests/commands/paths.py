@@ -48,7 +48,7 @@ class Paths(TwoNetworks, CommandTest):
         self.text("upgrade", "--force")
         self.a.connect(self)
         self.a.unplug(2)
-        soon(lambda: time.sleep(0.2) or "has lost a path" in self.text("witness", "show"))
+        soon(lambda: time.sleep(0.2) or ": a has lost a path" in self.text("witness", "show"))
         self.becomes("degraded", "host_paths")
         self.text("host", "forget-paths", "a")
         self.becomes("ok")
