@@ -8,7 +8,8 @@ from cluster import LEAD_CONFIRMED, Cluster
 from plan import printable, size_text
 from system import HOSTNAME
 
-TAKE_OVER = "holdfast pair take-over --dry-run"
+# It is no repair: it can lose data, so the administrator has to read its plan first.
+TAKE_OVER = "see 'holdfast pair take-over --dry-run'"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -27,11 +28,11 @@ Problems = typing.Iterator[Problem]
 def service_problems(cluster: Cluster) -> Problems:
     """A daemon that runs knows these better."""
     if not cluster.active:
-        if cluster.node_is(cluster.peer, "online"):
-            advice, repair = "; ".join(cluster.failures()) or "see crm_mon -1", "holdfast pair repair"
+        if online := cluster.node_is(cluster.peer, "online"):
+            advice = "; ".join(cluster.failures()) or "see crm_mon -1"
         else:
-            advice, repair = f"start {cluster.peer}, or power it off and let this server run alone", TAKE_OVER
-        yield Problem("pair_stopped", "", "neither server is active", advice, repair, "critical")
+            advice = f"start {cluster.peer}, or power it off and let this server run alone; {TAKE_OVER}"
+        yield Problem("pair_stopped", "", "neither server is active", advice, "holdfast pair repair" if online else None, "critical")
     elif cluster.replica and not cluster.replica.state().in_sync and cluster.state(cluster.other(cluster.active)) == "standby":
         yield Problem("pair_replica", "", "the replica is not in sync, so there is no failover",
                       "wait for the resync" if cluster.replica.state().connection.startswith("Sync")
@@ -82,7 +83,7 @@ def failover_problems(cluster: Cluster) -> Problems:
         if state == "lost":
             stalls = cluster.replica is not None and cluster.replica.state().peer_disk == "DUnknown"
             yield Problem("pair_not_fenced", server, f"{server} is lost and has not been fenced{', so I/O stalls' if stalls else ''}",
-                          "if that lasts, power it off and confirm it", TAKE_OVER, "critical" if stalls else "warning")
+                          f"if that lasts, power it off and confirm it; {TAKE_OVER}", severity="critical" if stalls else "warning")
         elif state == "maintenance":
             yield Problem("pair_maintenance", server, f"{server} is in maintenance, so there is no failover",
                           repair=f"holdfast pair maintenance off {server}")

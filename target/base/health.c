@@ -31,8 +31,9 @@ struct problem {
 	const char *subject;
 	const char *detail; /* with `subject`, identifies it within its part of the status */
 	const char *advice;
-	const char *repair; /* a template for health_command(), with `subject` */
+	const char *argument; /* of its repair; NULL: `subject` */
 	bool critical;
+	bool no_repair; /* that of its kind would not help now */
 	long long degree, grace_s;
 };
 #define PROBLEM(...) (&(const struct problem){ __VA_ARGS__ })
@@ -62,6 +63,30 @@ static const struct stage {
 	{ "", "gateway_dead", "gateway_stopped", 1 },
 	{ "", "gateway_cut_off", "ceph_stalled", 1 },
 };
+
+/* Templates for health_command(). tests/commands/repairs.py demands a test for each row. */
+static const struct {
+	const char *kind, *command;
+} repairs[] = {
+	{ "witness_no_lane", "holdfast upgrade" },
+	{ "snapshot_failed", "holdfast snapshot create %s retry-$$" },
+	{ "backup_none", "holdfast backup run %s" },
+	{ "backup_failed", "holdfast backup run %s" },
+	{ "backup_overdue", "holdfast backup run %s" },
+	{ "config_changed", "holdfast reload" },
+	{ "config_not_grown", "holdfast reload" },
+	{ "config_not_stored", "holdfast reload" },
+	{ "replica_disconnected", "holdfast pair repair" },
+	{ "session_limit", "holdfast config set limits.sessions=%s" },
+};
+
+static const char *find_repair(const char *kind)
+{
+	for (size_t i = 0; i < sizeof(repairs) / sizeof(repairs[0]); i++)
+		if (!strcmp(kind, repairs[i].kind))
+			return repairs[i].command;
+	return NULL;
+}
 
 static const struct stage *find_stage(const char *kind)
 {
@@ -182,8 +207,10 @@ static void __attribute__((format(printf, 3, 4))) add(struct verdict *v, const s
 		"subject", json_text(name), "level", critical ? "critical" : "warning", "text",
 		json_text(line), "advice",
 		has_text(v->source, "advice") ? text(v->source, "advice") : p->advice, "repair",
-		has_text(v->source, "repair") ? json_text(text(v->source, "repair"))
-					      : health_command(p->repair, name),
+		has_text(v->source, "repair")
+			? json_text(text(v->source, "repair"))
+			: health_command(p->no_repair ? NULL : find_repair(kind),
+					 p->argument ?: name),
 		"degree", base_degree(stage) + (p->degree ?: number(v->source, "degree")), "key",
 		json_text(raw), "grace_s", p->grace_s ? json_integer(p->grace_s) : NULL);
 	if (json_array_append_new(v->problems, o)) {
@@ -232,10 +259,7 @@ static void add_witness(struct verdict *v, const char *name, json_t *o)
 			return;
 	}
 	v->source = o;
-	add(v,
-	    PROBLEM("witness_", name, text(o, "name"),
-		    .repair = is(o, "name", "no_lane") ? "holdfast upgrade" : NULL),
-	    "%s: %s", name, text(o, "text"));
+	add(v, PROBLEM("witness_", name, text(o, "name")), "%s: %s", name, text(o, "text"));
 }
 
 static void check_witness(struct verdict *v, json_t *o)
@@ -303,11 +327,8 @@ static void check_snapshot(struct verdict *v, json_t *o)
 {
 	char kind[TEXT_MAX];
 
-	add(v,
-	    PROBLEM("snapshot_", text(o, "name"), kind_of(o, kind),
-		    .repair = is(o, "kind", "failed") ? "holdfast snapshot create %s retry-$$"
-						      : NULL),
-	    "%s: %s", text(o, "name"), text(o, "text"));
+	add(v, PROBLEM("snapshot_", text(o, "name"), kind_of(o, kind)), "%s: %s", text(o, "name"),
+	    text(o, "text"));
 }
 
 static void check_backup(struct verdict *v, json_t *o)
@@ -317,9 +338,7 @@ static void check_backup(struct verdict *v, json_t *o)
 	char kind[TEXT_MAX];
 	struct problem p = { "backup_", text(o, "name"), kind_of(o, kind) };
 
-	if (!json_is_true(json_object_get(job, "running")) &&
-	    (is(o, "kind", "none") || is(o, "kind", "failed") || is(o, "kind", "overdue")))
-		p.repair = "holdfast backup run %s";
+	p.no_repair = json_is_true(json_object_get(job, "running"));
 	if (is(o, "kind", "none") && json_is_false(json_object_get(job, "manual")))
 		p.grace_s = FIRST_BACKUP_S;
 	add(v, &p, "%s: %s", p.subject, text(o, "text"));
@@ -333,13 +352,8 @@ static void check_state_dir(struct verdict *v, json_t *o)
 
 static void check_config_file(struct verdict *v, json_t *o)
 {
-	/* Not even an upgrade applies every change that needs a restart. */
-	const bool reloads = !is(o, "state", "invalid") && !is(o, "state", "needs_restart");
-
-	add(v,
-	    PROBLEM("config_", .detail = text(o, "state"),
-		    .repair = reloads ? "holdfast reload" : NULL),
-	    "%s: %s", text(o, "path"), text(o, "text"));
+	add(v, PROBLEM("config_", .detail = text(o, "state")), "%s: %s", text(o, "path"),
+	    text(o, "text"));
 }
 
 static void check_replica(struct verdict *v, json_t *o)
@@ -347,8 +361,7 @@ static void check_replica(struct verdict *v, json_t *o)
 	if (has_text(o, "text"))
 		add(v,
 		    PROBLEM("replica_", text(o, "device"), text(o, "state"),
-			    .repair = is(o, "connection", "StandAlone") ? "holdfast pair repair"
-									: NULL),
+			    .no_repair = !is(o, "connection", "StandAlone")),
 		    "%s: %s", text(o, "device"), text(o, "text"));
 }
 
@@ -411,7 +424,7 @@ json_t *health_problems(json_t *status)
 {
 	const long long sessions = number(status, "sessions"), max = number(status, "sessions_max");
 	struct verdict v = { status, json_object_get(status, "problems"), "daemon" };
-	char repair[64];
+	char higher[32];
 
 	if (v.problems)
 		return json_incref(v.problems);
@@ -429,13 +442,13 @@ json_t *health_problems(json_t *status)
 	for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++)
 		check_part(&v, &parts[i]);
 	v.part = "sessions";
-	(void)snprintf(repair, sizeof(repair), "holdfast config set limits.sessions=%lld",
+	(void)snprintf(higher, sizeof(higher), "%lld",
 		       2 * max < SESSIONS_MAX ? 2 * max : SESSIONS_MAX);
 	if (sessions * 100 >= max * SESSIONS_PERCENT)
 		add(&v,
 		    PROBLEM("session_limit",
 			    .advice = "logins are refused at the limit, so raise it",
-			    .repair = max < SESSIONS_MAX ? repair : NULL,
+			    .argument = higher, .no_repair = max >= SESSIONS_MAX,
 			    .degree = sessions >= max),
 		    "%lld of %lld sessions are in use (limits.sessions)", sessions, max);
 	return v.problems;

@@ -151,8 +151,7 @@ static const struct row {
 	  { "fenced",
 	    "another server has taken over its image, or Ceph denies access to it, so hosts cannot "
 	    "use it through this server",
-	    "see the log for details; 'holdfast reload' reopens it", true, true, "critical",
-	    "holdfast reload" } },
+	    "see the log for details; 'holdfast reload' reopens it", true, true, "critical" } },
 	{ TROUBLE_SHRUNK,
 	  { "shrunk",
 	    "its file or device is smaller than the capacity reported to hosts, so I/O beyond its "

@@ -29,6 +29,14 @@ WARNINGS = [
     (ACTIVE | {"a": 'online="true" standby="true"', "fences": "a"}, "maintenance:a"),
     (CUT | {"active": "b", "a": 'online="true" standby="true"'}, "maintenance:a"), ({"pin": 'node="a"'}, "pinned:"), ({"pin": ""}, ""),
 ]
+# For repairs.py: a kind of problem, a state that has it, its repair, and a pattern for the step that ends it.
+REPAIRS = [
+    ("pair_stopped", {"active": None, "failed": True}, "repair", "^clear the failed operations"),
+    ("pair_monitor", {"report": None}, "update", "^start the monitor again"),
+    ("pair_maintenance", ACTIVE | {"a": 'online="true" standby="true"'}, "maintenance off a", "^end the maintenance of a"),
+    ("pair_pinned", {"pin": 'node="a"'}, "repair", "^remove the constraint"),
+    ("replica_disconnected", SPLIT | {"active": "b"}, "repair", "^connect"),
+]
 # The state, the command, its error code, and a pattern for the message. Without a code it is a dry run, and the pattern is for the steps.
 PLANS = [
     ({}, "switch a", None, "^$"), ({}, "switch b", None, "^move the service from a to b$"), (ACTIVE, "switch a", None, "from b to a"),
@@ -105,7 +113,7 @@ class Commands(PairTest):
         self.recorded("crm_resource", "cp /run/moved /run/now")
 
     def state(self, active="a", a='online="true"', quorum=True, drbd="Connected Secondary/Primary UpToDate/UpToDate", only=None,
-              metadata="8:0:0:0:1:1:0:1:0:0:0", fences="ab", report=(), vote=None, checked=0, pin=None):
+              metadata="8:0:0:0:1:1:0:1:0:0:0", fences="ab", report=(), vote=None, checked=0, pin=None, failed=False):
         """only: the server that DRBD's constraint allows. fences: those that can be fenced. report: of a's monitor. pin: attributes of a
         move's constraint."""
         if vote:
@@ -119,7 +127,8 @@ class Commands(PairTest):
         for name, text in {
                 "now": f"""<r><summary><current_dc with_quorum="{json.dumps(quorum)}"/></summary>
                     <nodes><node name="a" {a}/><node name="b" online="true"/></nodes><resources>{resources(active, *GROUP)}
-                    {"".join(resources(peer(server), f"fence-{server}-1") for server in fences)}</resources></r>""",
+                    {"".join(resources(peer(server), f"fence-{server}-1") for server in fences)}</resources>
+                    <failures>{'<failure op_key="target_start_0"/>' * failed}</failures></r>""",
                 "after": f"<r><revised_cluster_status><resources>{resources(peer(active), *GROUP)}</resources>"
                          "</revised_cluster_status></r>",
                 "attributes": f'value="{int(time.time())}:{checked}"\n' + "".join(
@@ -142,8 +151,18 @@ class Commands(PairTest):
                 warnings = self.pair("status --json").json()["warnings"]
                 self.assertEqual(" ".join(f"{w['kind'].removeprefix('pair_')}:{w['subject']}" for w in warnings), expected, warnings)
         self.state(**BOOTED)
-        self.assertRegex(self.pair("status").out, r"(?s)\na +lost .*CRITICAL: neither .*repair: holdfast pair take-over")
+        self.assertRegex(self.pair("status").out, r"(?s)\na +lost .*CRITICAL: neither .*see 'holdfast pair take-over")
         self.assertIn("holdfast pair take-over", self.b.holdfast("status").err)
+
+    def test_repairs(self):
+        for kind, state, command, pattern in REPAIRS:
+            with self.subTest(kind):
+                self.state(**state)
+                # The daemon reports the replica: tests/daemon/failover.sh.
+                if kind.startswith("pair_"):
+                    self.assertIn((kind, f"holdfast pair {command}"),
+                                  [(w["kind"], w["repair"]) for w in self.pair("status --json").json()["warnings"]])
+                self.assertRegex("; ".join(self.pair(f"{command} --json --dry-run").json()["steps"]), pattern)
 
     def test_plans_and_refusals_change_nothing(self):
         for state, command, code, pattern in PLANS:

@@ -139,6 +139,8 @@ ok "those in use are listed" json '[.replicas[] | .device, .state] == ["/dev/drb
 replica disconnected "is disconnected," "$alone"
 replica disconnected "is disconnected," 'cs:NetworkFailure ro:Primary/Unknown ds:UpToDate/DUnknown C s---d--'
 replica disconnected "does not try to reconnect" 'cs:StandAlone ro:Primary/Unknown ds:UpToDate/DUnknown   r-----'
+hf --json status
+ok "that has a repair" json 'any(.problems[]; .kind == "replica_disconnected" and .repair == "holdfast pair repair")'
 replica out_of_date "out of date" 'cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r-----'
 replica out_of_date "out of date" 'cs:SyncTarget ro:Primary/Secondary ds:Inconsistent/UpToDate C r-----'
 replica out_of_date "out of date" 'cs:WFBitMapS ro:Primary/Secondary ds:UpToDate/Consistent C r-----'
