@@ -21,6 +21,7 @@
 #include "backends/file/file_cow.h"
 #include "backends/file/file_cowblocks.h"
 #include "backends/trouble.h"
+#include "target/base/btrfs_id.h"
 #include "target/log/log.h"
 
 enum {
@@ -305,6 +306,7 @@ int file_watch(struct file *f)
 	if (r)
 		return r;
 	file_space_init(f);
+	btrfs_id_record(f->fd, f->dev);
 	pthread_mutex_lock(&lock);
 	for (w = watches; w && w->dev != dev; w = w->next)
 		;

@@ -220,6 +220,7 @@ int pool_report(const struct backend_options *o, json_t **space, json_t **full, 
 	const struct ceph *c = ceph_load(why, size);
 	rados_ioctx_t pool = NULL;
 	rados_t cluster = NULL;
+	json_t *health;
 	int r = c ? ceph_connect(c, &at, &cluster, &pool, why, size) : -ENOPKG;
 
 	*space = NULL;
@@ -230,6 +231,9 @@ int pool_report(const struct backend_options *o, json_t **space, json_t **full, 
 	}
 	if (full)
 		*full = r ? NULL : full_pools(c, cluster);
+	if (full && !r &&
+	    !ask_monitor(c, cluster, "{\"prefix\": \"health\", \"format\": \"json\"}", &health))
+		json_object_set_new(*space, "health", health);
 	if (cluster)
 		c->rados_shutdown(cluster);
 	return r;

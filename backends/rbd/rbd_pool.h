@@ -31,6 +31,7 @@ int image_empty_if_full(const struct backend_options *o, const char *id, const c
 /*
  * Asks o's cluster. *space gets the output of `ceph df`. *full, unless that is NULL, gets the pools
  * that are full or at their quota, as {NAME: ID}. Both are new references, or NULL after an error.
+ * With `full`, *space also has the output of `ceph health` as "health", unless that fails.
  */
 int pool_report(const struct backend_options *o, json_t **space, json_t **full, char *why,
 		size_t size);

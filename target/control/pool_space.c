@@ -12,6 +12,7 @@
 #include "backends/trouble.h"
 #include "target/base/deadline.h"
 #include "target/base/job.h"
+#include "target/base/json.h"
 #include "target/cluster/cluster.h"
 #include "target/cluster/hosts.h"
 #include "target/config/config.h"
@@ -35,6 +36,7 @@ struct known_pool {
 	char name[TEXT_MAX], ceph_conf[TEXT_MAX], user[TEXT_MAX];
 	uint64_t used, avail;
 	json_t *full; /* of pool_report() */
+	bool degraded;
 	uint64_t read_ms;
 	uint64_t due_ms; /* UINT64_MAX while its job runs */
 };
@@ -43,7 +45,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct known_pool *pools;
 
 static int space_read(const struct backend_options *place, uint64_t *used, uint64_t *avail,
-		      json_t **full, char *why, size_t size)
+		      json_t **full, json_t **health, char *why, size_t size)
 {
 	json_int_t stored, max_avail;
 	json_t *report, *pool;
@@ -54,6 +56,8 @@ static int space_read(const struct backend_options *place, uint64_t *used, uint6
 	*used = *avail = 0;
 	if (err)
 		return err;
+	if (health)
+		*health = json_incref(json_object_get(report, "health"));
 	/* Without a manager, Ceph reports no pools at all. */
 	err = report && !json_array_size(json_object_get(report, "pools")) ? 0 : -ENXIO;
 	json_array_foreach(json_object_get(report, "pools"), i, pool)
@@ -73,7 +77,22 @@ static int space_read(const struct backend_options *place, uint64_t *used, uint6
 int pool_space_read(const struct backend_options *place, uint64_t *used, uint64_t *avail, char *why,
 		    size_t size)
 {
-	return space_read(place, used, avail, NULL, why, size);
+	return space_read(place, used, avail, NULL, NULL, why, size);
+}
+
+static bool mentions_noout(const json_t *check)
+{
+	return strcasestr(json_get_text(json_object_get(check, "summary"), "message"), "noout");
+}
+
+/* Administrators and cephadm set noout for planned work. */
+static bool is_degraded(const json_t *checks)
+{
+	const json_t *check = json_object_get(checks, "PG_DEGRADED");
+
+	return check && !json_is_true(json_object_get(check, "muted")) &&
+	       !mentions_noout(json_object_get(checks, "OSDMAP_FLAGS")) &&
+	       !mentions_noout(json_object_get(checks, "OSD_FLAGS"));
 }
 
 static void refresh(void *arg)
@@ -84,15 +103,18 @@ static void refresh(void *arg)
 					       .user = p->user };
 	uint64_t used, avail;
 	char why[TEXT_MAX];
-	json_t *full;
+	json_t *full, *health = NULL;
 
 	/* The states of its LUNs report a Ceph that fails. */
-	(void)space_read(&place, &used, &avail, &full, why, sizeof(why));
+	(void)space_read(&place, &used, &avail, &full, &health, why, sizeof(why));
 	pthread_mutex_lock(&lock);
 	p->used = used;
 	p->avail = avail;
 	json_decref(p->full);
 	p->full = full;
+	if (health)
+		p->degraded = is_degraded(json_object_get(health, "checks"));
+	json_decref(health);
 	p->read_ms = monotonic_ms();
 	p->due_ms = p->read_ms + EVERY_MS;
 	pthread_mutex_unlock(&lock);
@@ -135,6 +157,18 @@ void pool_space_recent(const struct config_lun *l, uint64_t *used, uint64_t *ava
 	*avail = p ? p->avail : 0;
 	refresh_if_due(p, false);
 	pthread_mutex_unlock(&lock);
+}
+
+bool pool_space_degraded(const struct config_lun *l)
+{
+	const struct known_pool *p;
+	bool degraded;
+
+	pthread_mutex_lock(&lock);
+	p = find_or_add(l);
+	degraded = p && p->degraded;
+	pthread_mutex_unlock(&lock);
+	return degraded;
 }
 
 /* A gateway without waiting writes has no other sign of a full pool. */

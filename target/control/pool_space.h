@@ -16,6 +16,8 @@ int pool_space_read(const struct backend_options *place, uint64_t *used, uint64_
 		    size_t size);
 /* The last result for the LUN's pool. Starts a job if that is old. Any thread; does not block. */
 void pool_space_recent(const struct config_lun *l, uint64_t *used, uint64_t *avail);
+/* Whether its Ceph cluster lacked replicas then, in any pool, and not for planned work. */
+bool pool_space_degraded(const struct config_lun *l);
 /*
  * Sets or ends TROUBLE_FULL of each LUN in Ceph. Pools whose LUNs stall are checked every few
  * seconds. Returns the ms until the next call. The control thread, without a visit.

@@ -75,6 +75,25 @@ json_t *query_stores_json(const struct query_lu *v, unsigned n)
 	return list;
 }
 
+static void add_ceph_warning(json_t *list, const struct query_lu *v, unsigned n)
+{
+	for (const struct query_lu *q = v; q < v + n; q++) {
+		const struct config_lun *l = opening_lun(q->lu->opening);
+
+		if (!l || !l->image || !pool_space_degraded(l))
+			continue;
+		json_array_append_new(
+			list,
+			json_pack("{s:s, s:o, s:s}", "kind", "ceph_degraded", "text",
+				  json_sprintf("the Ceph cluster of LUN %s reports degraded data "
+					       "redundancy",
+					       l->name),
+				  "advice",
+				  "see 'ceph health detail'; this is checked every 5 minutes"));
+		return;
+	}
+}
+
 json_t *query_store_warnings_json(const struct query_lu *v, unsigned n)
 {
 	struct raid_user *users = calloc(n + 1, sizeof(*users));
@@ -86,6 +105,7 @@ json_t *query_store_warnings_json(const struct query_lu *v, unsigned n)
 		users[i] = (struct raid_user){ v[i].lu->id.name, v[i].store.dev };
 	users[n].dev = state_watch_device();
 	list = raid_warnings(users, n + 1);
+	add_ceph_warning(list, v, n);
 	free(users);
 	return list;
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Degraded md arrays, from sysfs. The kernel shows these attributes without I/O and without the
- * array's lock, so a hung array does not block the caller. Any thread but a reactor.
+ * Degraded md arrays, Btrfs file systems and ZFS pools. The kernel shows their state without I/O
+ * and without their locks, so a hung one does not block the caller. Device mapper tells the state
+ * of its targets only to CAP_SYS_ADMIN. Any thread but a reactor.
  */
 #ifndef TARGET_HEALTH_RAID_H
 #define TARGET_HEALTH_RAID_H
@@ -14,7 +15,7 @@ struct raid_user {
 	dev_t dev;	 /* its block device, or that of its file system */
 };
 
-/* A new array, with a warning for each degraded md array at any depth below one of the users. */
+/* A new array, with a warning for each degraded one at any depth below one of the users. */
 json_t *raid_warnings(const struct raid_user *users, unsigned n);
 
 #endif

@@ -10,8 +10,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "target/base/btrfs_id.h"
 #include "target/base/job.h"
 #include "target/log/log.h"
 #include "target/loop/inherit.h"
@@ -70,11 +72,26 @@ static void note(enum state_trouble t)
 		log_error("event=%s path=%s do=\"see 'holdfast status'\"", events[t], LOG_Q(dir));
 }
 
+static void record_file_system(void)
+{
+	struct stat st;
+	int fd;
+
+	if (fstat(dir_fd, &st) || major(st.st_dev))
+		return;
+	fd = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return;
+	btrfs_id_record(fd, st.st_dev);
+	close(fd);
+}
+
 static void watch_main(void *arg)
 {
 	enum state_trouble t;
 	bool more;
 
+	record_file_system();
 	do {
 		t = look();
 		pthread_mutex_lock(&lock);

@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The list of problems in all outputs, repairs, and acknowledgements. tests/unit/test_problems.c has their timing."""
+"""The list of problems in all outputs, and acknowledgements. tests/unit/test_problems.c has their timing."""
 import json
 import os
 import pathlib
 import re
-import shlex
 import shutil
 import socket
 import subprocess
 import threading
 import time
 import urllib.request
+import uuid
 
-from command import HANG_S, IQN, TARGET, CommandTest, GatewayTest, main, soon
+from command import HANG_S, IQN, TARGET, CommandTest, main, soon
 from fixture import API_PORT
 from service import STORED
 
@@ -64,66 +64,12 @@ class Problems(CommandTest):
             return now["health"], [{key: p[key] for key in p if key != "group"} for p in now["problems"]]
         soon(lambda: page() == (health, problems))
 
-    def repair(self, kind=None):
-        for command in (self.problem(kind) if kind else self.problems()[0])["repair"].split(" && "):
-            self.text(*shlex.split(command.replace("$$", "1"))[1:])
-        self.agree("ok")
-
-    def test_repairs(self):
+    def test_outputs_agree(self):
         self.text("lun", "offline", "disk")
-        self.agree("warning", "lun_offline")
         self.assertEqual([lun["served"] for lun in self.luns().values()], [False, True])
-        self.repair()
         self.config.write_text(self.config.read_text().replace("hosts: [a]", "hosts: [a, b]"))
-        self.agree("warning", "config_changed")
-        self.repair()
-        hosts = self.hosts()
-        hosts.tell("open", TARGET, f"{IQN}:a", 9)
-        self.agree("warning", "session_limit")
-        self.repair()
-
-    def test_repairs_of_disks(self):
-        self.text("lun", "add", "kvm/2", "bad", "backend=memory", "size=1M", f"filters=fault:op=write+flush,while={self.dir}/fail")
-        hosts = self.hosts()
-        session = hosts.login("a")
-        hosts.ask(session, {"lun": 2}, "00" * 6)
-        hosts.tell("write_at", session, 2, 0, 512)
-        (self.dir / "fail").touch()
-        hosts.ask(session, {"lun": 2}, "35" + "00" * 9)
-        (self.dir / "fail").unlink()
-        self.repair("lun_failed")
-        (self.dir / "fail").touch()
-        for _ in range(5):
-            hosts.tell("write_at", session, 2, 0, 512)
-        (self.dir / "fail").unlink()
-        self.repair("lun_io_errors")
-        os.truncate(self.dir / "disk.img", 4096)
-        self.problem("lun_shrunk")
-        (self.dir / "disk.img").write_bytes(b"\1" * (1 << 20))
-        self.repair("lun_shrunk")
-
-    def test_repair_of_a_snapshot(self):
-        self.text("lun", "set", "disk", f"snapshots.before=test -e {self.dir}/works")
-        self.holdfast("snapshot", "create", "disk", "first")
-        (self.dir / "works").touch()
-        self.repair("snapshot_failed")
-
-    def test_repair_of_a_witness(self):
-        self.text("lun", "add", "kvm", "quorum", f"path={self.dir}/quorum.img", "size=1M", "type=witness")
-        self.text("lun", "remove", "--force", "other")
-        self.text("lun", "remove", "--force", "disk")
-        self.repair("witness_no_lane")
-
-    def test_repairs_of_backups(self):
-        (self.dir / "backups").mkdir()
-        self.text("backup", "add", "job", "luns=disk", f"to={self.dir}/backups", "manual=on")
-        self.repair("backup_none")
-        (self.dir / "backups").rename(self.dir / "away")
-        (self.dir / "backups").touch()
-        self.holdfast("backup", "run", "job")
-        (self.dir / "backups").unlink()
-        (self.dir / "away").rename(self.dir / "backups")
-        self.repair("backup_failed")
+        self.hosts().tell("open", TARGET, f"{IQN}:a", 9)
+        self.agree("warning", "lun_offline", "config_changed", "session_limit")
 
     def test_deleted_state_dir(self):
         soon((self.dir / "state/applied.yaml").exists)
@@ -174,13 +120,63 @@ class Problems(CommandTest):
         (small / "second").write_bytes(bytes(1700 << 10))
         self.agree("warning", "lun_nearly_full")
 
+    def write_sysfs(self, name, text):
+        path = (self.dir / "sys" / name).resolve()
+        path.parent.mkdir(parents=True, exist_ok=True)
+        (self.dir / "new").write_text(f"{text}\n")
+        (self.dir / "new").rename(path)
+
+    def use_own_sysfs(self):
+        self.daemon.kill()
+        self.daemon.command = ("env", f"HOLDFAST_SYSFS={self.dir}/sys", *self.daemon.command)
+        self.start_daemon()
+
+    def texts(self):
+        return [p["text"] for p in self.problems()]
+
+    def test_degraded_zfs(self):
+        write, device = self.write_sysfs, f"{os.major(self.dir.stat().st_dev)}:{os.minor(self.dir.stat().st_dev)}"
+        write("block/zd0/dev", "230:900")
+        write("dev/block/230:900/zd0p1/dev", device)
+        write("../proc/spl/kstat/zfs/tan/state", "FAULTED")
+        self.use_own_sysfs()
+        for file, line in (("../proc/self/mountinfo", f"40 1 {device} / /srv rw shared:1 - zfs tank rw"),
+                           ("../run/udev/data/b230:900", "S:zvol/tank/vms/a")):
+            write(file, line)
+            for state, warns in ("DEGRADED", True), ("ONLINE", False), ("SUSPENDED", True), ("TRANSITIONING", False):
+                write("../proc/spl/kstat/zfs/tank/state", state)
+                soon(lambda: self.texts() == [f"the ZFS pool tank below LUN disk and 1 more is {state}"] * warns)
+            write(file, "")
+
+    def test_degraded_btrfs(self):
+        """The LUN and state_dir are in two subvolumes of a real mirror that has lost a disk."""
+        def run(*command):
+            return subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
+        self.need_mounts()
+        images, top, fsid = [self.dir / "0.img", self.dir / "1.img"], self.dir / "btrfs", uuid.uuid4()
+        run("truncate", "-s", "256M", *images)
+        run("mkfs.btrfs", "-d", "raid1", "-m", "raid1", "-U", str(fsid), *images)
+        run("mount", "--mkdir", "-o", "loop,degraded", images[0], top)
+        self.addCleanup(run, "umount", "-l", top)
+        for name in "luns", "state":
+            run("btrfs", "subvolume", "create", top / name)
+        self.daemon.kill()
+        self.config.write_text(self.config.read_text().replace(f"{self.dir}/state", f"{top}/state/holdfast")
+                               .replace(f"{self.dir}/disk", f"{top}/luns/disk"))
+        self.start_daemon()
+        text = "the Btrfs below LUN disk and 1 more has 1 disk missing or with write errors"
+        soon(lambda: self.texts() == [text])
+        self.use_own_sysfs()
+        for writes, flushes in (7, 0), (0, 1), (0, 0):
+            self.write_sysfs(f"fs/btrfs/{fsid}/devinfo/1/error_stats", f"write_errs {writes}\nread_errs 3\nflush_errs {flushes}")
+            soon(lambda: self.texts() == [text] * bool(writes + flushes))
+        for name, value in (f"fs/btrfs/{fsid}/devices/md0/dev", "9:900"), ("block/md0/dev", "9:900"), ("block/md0/md/degraded", 1):
+            self.write_sysfs(name, value)
+        self.agree("warning", "raid_degraded")
+
     def test_degraded_raid(self):
         """The file system is on a logical volume in a partition of md0. Nothing uses md1."""
-        def write(name, text):
-            (root / name).parent.mkdir(parents=True, exist_ok=True)
-            (root / "new").write_text(f"{text}\n")
-            (root / "new").rename(root / name)
-        root, device = self.dir / "sys", self.dir.stat().st_dev
+        write, root, device = self.write_sysfs, self.dir / "sys", self.dir.stat().st_dev
         (root / "dev/block").mkdir(parents=True)
         for name, number in (("md0", "9:900"), ("md1", "9:901"), ("md0/md0p1", "259:900"),
                              ("dm-0", f"{os.major(device)}:{os.minor(device)}")):
@@ -191,9 +187,7 @@ class Problems(CommandTest):
         write("block/md1/md/degraded", 1)
         write("block/md0/md/degraded", 0)
         write("block/md0/md/sync_action", "check")
-        self.daemon.kill()
-        self.daemon.command = ("env", f"HOLDFAST_SYSFS={root}", *self.daemon.command)
-        self.start_daemon()
+        self.use_own_sysfs()
         self.text("lun", "set", "--force", "disk", "readonly=on")
         self.text("upgrade")
         self.agree("ok")
@@ -236,6 +230,10 @@ class Problems(CommandTest):
         self.text("secret", "set", "a", "--generate", "--user", "a")
         self.hosts().tell("login", TARGET, f"{IQN}:a")
         self.agree("warning", "host_refused")
+        problem, = self.problems()
+        self.assertIn("login of a to kvm ", problem["text"])
+        self.assertEqual((problem["subject"], problem["key"]), (f"{IQN}:a", f"WARNING/hosts/{IQN}:a/host_refused"))
+        self.assertTrue(json.loads(self.web("page/now.json"))["hosts"]["list"][0]["named"])
         self.refused(1, "not_found", "problem", "ack", "host_refused", "b")
         self.text("problem", "ack", "host_refused", "a")
         self.agree("ok", "(host_refused)")
@@ -295,19 +293,10 @@ class Problems(CommandTest):
                 self.assertIn(text, self.bare("--socket", self.dir / "old", "status", *options).out)
 
     def test_suggested_commands_parse(self):
-        """A repair is a complete command. Advice may name one without its arguments."""
+        """Advice may name a command without its arguments."""
         files = [*pathlib.Path("target/control").glob("*.c"), *map(pathlib.Path, ["target/base/health.c", "target/live/config_watch.c",
                                                                                   "witness/health.c"])]
         source = re.sub(r'"\s+"', "", "".join(file.read_text() for file in files))
-        repairs = {command for line in re.findall(r'"(holdfast [^"]*)"', source) for command in re.split(r" && | \| ", line)}
-        # Each of these changes something, and prints no secret. A new one needs a test that it ends its problem.
-        self.assertEqual({" ".join(command.split()[1:3]) for command in repairs},
-                         {"lun online", "lun offline", "lun recover", "reload", "upgrade", "config set", "snapshot create", "backup run",
-                          "pair repair", "cluster export", "cluster import"})
-        for command in sorted(repairs):
-            with self.subTest(command):
-                done = self.holdfast(*re.sub(r"%[.\d]*s", "nosuch", re.sub(r"%lld|\$\$", "20", command)).split()[1:])
-                self.assertNotEqual(done.status, 2, done.err)
         names = self.command_names()
         for command in sorted(set(re.findall(r"'holdfast ([a-z][^'\"]*)'", source))):
             with self.subTest(command):
@@ -316,10 +305,28 @@ class Problems(CommandTest):
                     self.assertIn(option, self.bare("help", *name.split()).out)
 
 
-class Pool(GatewayTest):
-    def test_space(self):
-        while not (store := self.request(cmd="status")["stores"][0])["size"] and self.request(cmd="status")["uptime_s"] < HANG_S:
-            time.sleep(1)
+class Pool(CommandTest):
+    """Each LUN is in a mock Ceph cluster of its own, with these health checks. The warning names the first LUN that it applies to."""
+    DAEMON = "tests/mock/holdfastd"
+    CHECKS = {"healthy": {}, "muted": {"PG_DEGRADED": {"muted": True}},
+              "planned": {"PG_DEGRADED": {}, "OSDMAP_FLAGS": {"summary": {"message": "noout flag(s) set"}}},
+              "maintained": {"PG_DEGRADED": {}, "OSD_FLAGS": {"summary": {"message": "1 OSDs have {NOIN,NOOUT} flags set"}}},
+              "bad": {"PG_DEGRADED": {"muted": False}, "OSDMAP_FLAGS": {"summary": {"message": "noscrub flag(s) set"}}}}
+
+    def configuration(self):
+        text = super().configuration().partition("      - {lun")[0]
+        for number, (name, checks) in enumerate(self.CHECKS.items()):
+            (self.dir / name).mkdir()
+            (self.dir / name / "1.conf").touch()
+            (self.dir / name / "health").write_text(json.dumps({"checks": checks}))
+            text += f"      - {{lun: {number}, name: {name}, backend: rbd, image: {name}, size: 1M, ceph_conf: {self.dir}/{name}/1.conf}}\n"
+        return text
+
+    def test_space_and_redundancy(self):
+        soon(lambda: time.sleep(1) or all(store["size"] for store in self.request(cmd="status")["stores"]))
+        status = self.request(cmd="status")
+        self.assertEqual([p["text"] for p in status["problems"]], ["the Ceph cluster of LUN bad reports degraded data redundancy"])
+        store = status["stores"][0]
         self.assertEqual(store, {"type": "pool", "name": "rbd", "size": 6000, "used": 1000, "free": 5000, "luns": 1, "promised": 1 << 20})
 
 

@@ -102,7 +102,7 @@ int mock_rados_getaddrs(rados_t cluster, char **address)
 	return 0;
 }
 
-/* Knows "df", "osd pool ls", "osd blocklist add" and "osd blocklist ls". */
+/* Knows "df", "health", "osd pool ls", "osd blocklist add" and "osd blocklist ls". */
 int mock_rados_mon_command(rados_t cluster, const char **words, size_t nwords, const char *in,
 			   size_t in_len, char **out, size_t *out_len, char **status,
 			   size_t *status_len)
@@ -116,6 +116,11 @@ int mock_rados_mon_command(rados_t cluster, const char **words, size_t nwords, c
 	if (strstr(words[0], "\"df\"")) {
 		*out = strdup("{\"pools\": [{\"name\": \"rbd\", \"stats\": "
 			      "{\"stored\": 1000, \"max_avail\": 5000, \"bytes_used\": 3000}}]}");
+		*out_len = strlen(*out);
+		return 0;
+	}
+	if (strstr(words[0], "\"health\"")) {
+		*out = strdup(store_get(cluster, "health", NULL, list) < 0 ? "{}" : list);
 		*out_len = strlen(*out);
 		return 0;
 	}
