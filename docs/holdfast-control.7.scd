@@ -53,7 +53,7 @@ null), *problems* (a list of reasons why it could not take over), and the texts 
   opaque *key*, and *since*. A restart or upgrade resets *since* unless it is acknowledged.
 - *stores*: *type* ("file_system" or "pool"), *name*, *size*, *used*, *free*, the number of *luns*,
   and the sum of their sizes, *promised*. A pool's space is read every 5 minutes; null if not known.
-- *store_warnings*: degraded md arrays; they are also in *problems*.
+- *store_warnings*: degraded backing stores; they are also in *problems*.
 - *troubles*: LUNs that need attention. Each has *target*, *lun*, *name*, *type*, *state*,
   *state_text*, *advice*, *why*, *served*, *repair*, *degree* and *severity* (as *level*).
 - *hosts*: *warnings* (they are also in *problems*), and *list*, with *host* (or null), *initiator*
@@ -178,7 +178,7 @@ For *direct: auto*, *settings* has *direct* false and *direct_auto* true.
 
 ## lun list, lun recover, lun adopt
 
-The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each LUN has:
+The result has *luns*; *lun list* also returns *one_path*, as in *status* but with *text*. Each LUN has:
 
 - *target*, *lun*, *name*, *type* ("data" or "witness"), *size*, *block_size*,
   *physical_block_size*, *minimum_io_size*, *optimal_io_size* and *rotational*, as hosts are told.
