@@ -178,7 +178,8 @@ For *direct: auto*, *settings* has *direct* false and *direct_auto* true.
 
 ## lun list, lun recover, lun adopt
 
-The result has *luns*; *lun list* also returns *one_path*, as in *status* but with *text*. Each LUN has:
+The result has *luns*; *lun list* also returns *one_path*, as in *status* but with *text*.
+Each LUN has:
 
 - *target*, *lun*, *name*, *type* ("data" or "witness"), *size*, *block_size*,
   *physical_block_size*, *minimum_io_size*, *optimal_io_size* and *rotational*, as hosts are told.
