@@ -164,7 +164,7 @@ const TABLES = [
 		id: "hosts", path: "page/sessions.json", noun: "host", none: "No hosts are logged in.", sort: 1,
 		rows: hostsOf, key: (host) => host.name, counters: ["commands", "read", "written"], details: hostDetails,
 		columns: [
-			{ title: "Host", text: (host) => shortName(host.name), by: (host) => hostNames.get(host.name) ?? tailOf(host.name) },
+			{ title: "Host", text: (host) => shortName(host.name), by: ({ name }) => hostNames.get(name) ?? tailOf(name) },
 			{ title: "State", kind: "state", text: (host) => [host.state, host.why].filter(Boolean), by: (host) => host.order,
 				level: (host) => host.level },
 			{ title: "Paths", kind: "wide", text: pathsText, by: (host) => host.paths.size },
