@@ -158,6 +158,7 @@ struct backend_space {
 	uint64_t size, free;
 	uint64_t grow; /* what this disk has not allocated yet */
 	uint64_t dev;  /* identifies the file system */
+	uint64_t used; /* what this disk has allocated, including shared blocks */
 };
 
 /* Two backends can share blocks if these are equal, and align is not 0. */

@@ -54,6 +54,7 @@ struct backend_space backend_space(const struct backend *be)
 		.free = __atomic_load_n(&be->space.free, __ATOMIC_RELAXED),
 		.grow = __atomic_load_n(&be->space.grow, __ATOMIC_RELAXED),
 		.dev = __atomic_load_n(&be->space.dev, __ATOMIC_RELAXED),
+		.used = __atomic_load_n(&be->space.used, __ATOMIC_RELAXED),
 	};
 }
 

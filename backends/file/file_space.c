@@ -38,6 +38,8 @@ void file_space_look(struct file *f, struct file_space *s)
 	if (f->device || f->readonly || fstat(f->fd, &st) < 0 || fstatvfs(f->fd, &v) < 0)
 		return;
 	has = (uint64_t)st.st_blocks * 512;
+	__atomic_store_n(&f->be->space.used, has < f->sync.size ? has : f->sync.size,
+			 __ATOMIC_RELAXED);
 	has = has > shared ? has - shared : 0;
 	f->grows = has < f->sync.size ? f->sync.size - has : 0;
 	s->grow += f->grows;
