@@ -225,10 +225,24 @@ static void delays_plus(struct delays *a, const struct delays *b)
 	a->refused += b->refused;
 }
 
+uint64_t query_stuck_us(const struct lu_view *p, unsigned *looked)
+{
+	const struct lu_cmd *c;
+
+	if (!p->pending)
+		return 0;
+	/* Oldest first. The time that a command has waited for its host is not the disk's. */
+	cds_list_for_each_entry(c, &p->order.active, order.link) {
+		(*looked)++;
+		if (lu_cmd_pending(c))
+			return (reactor_now() - c->submitted_ns) / 1000;
+	}
+	return 0;
+}
+
 /* Returns how many list entries it visited. */
 static unsigned take_port(const struct lu_view *p, struct query_lu *q)
 {
-	const struct lu_cmd *c;
 	struct lun_gate *g;
 	/* The histograms of a view are several cache lines. */
 	unsigned looked = p->state == VIEW_NONE ? 1 : 8;
@@ -259,16 +273,7 @@ static unsigned take_port(const struct lu_view *p, struct query_lu *q)
 	}
 	q->busy += p->pending;
 	q->slow_units += p->slow_units;
-	if (!p->pending)
-		return looked;
-	/* Oldest first. The time that a command has waited for its host is not the disk's. */
-	cds_list_for_each_entry(c, &p->order.active, order.link) {
-		looked++;
-		if (lu_cmd_pending(c)) {
-			most(&q->stuck_us, (reactor_now() - c->submitted_ns) / 1000);
-			break;
-		}
-	}
+	most(&q->stuck_us, query_stuck_us(p, &looked));
 	return looked;
 }
 

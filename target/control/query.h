@@ -99,6 +99,8 @@ int query_journal(const struct lu *lu, const struct journal *j, const char *kind
 		  bool (*fn)(void *arg, const struct journal_record *r), void *arg, unsigned *bad);
 
 struct query_lu *query_lus(const struct lu *only, unsigned *n);
+/* query_lu.stuck_us of one view, on its reactor. Adds the list entries it visits to *looked. */
+uint64_t query_stuck_us(const struct lu_view *p, unsigned *looked);
 
 /* What one reactor has done for all LUs. */
 struct query_load {

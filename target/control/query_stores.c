@@ -44,28 +44,52 @@ static json_t *pool_new(const struct config_lun *l)
 	return store_new("pool", l->pool, used + avail, avail);
 }
 
+/* Returns the LUN's entry in the list, or NULL if it has none. l may be NULL. */
+static json_t *store_find_or_add(json_t *list, json_t *by_id, const struct config_lun *l,
+				 const struct backend_space *space)
+{
+	char id[PATH_MAX];
+	json_t *o;
+
+	if (l && l->image)
+		(void)snprintf(id, sizeof(id), "%s %s", l->pool, l->ceph_conf);
+	else if (l && l->path && space->size)
+		(void)snprintf(id, sizeof(id), "%" PRIu64, space->dev);
+	else
+		return NULL;
+	o = json_object_get(by_id, id);
+	if (o)
+		return o;
+	o = l->image ? pool_new(l) : file_system_new(l->path, space);
+	if (json_array_append_new(list, o))
+		return NULL;
+	json_object_set_nocheck(by_id, id, o);
+	return o;
+}
+
+json_t *query_store_space_json(const struct served *s)
+{
+	json_t *list = json_array(), *by_id = json_object();
+
+	for (unsigned i = 0; i < s->nlus; i++) {
+		const struct backend_space space = backend_space(s->lus[i]->be);
+
+		store_find_or_add(list, by_id, opening_lun(s->lus[i]->opening), &space);
+	}
+	json_decref(by_id);
+	return list;
+}
+
 json_t *query_stores_json(const struct query_lu *v, unsigned n)
 {
 	json_t *list = json_array(), *by_id = json_object();
 
 	for (const struct query_lu *q = v; q < v + n; q++) {
 		const struct config_lun *l = opening_lun(q->lu->opening);
-		char id[PATH_MAX];
-		json_t *o;
+		json_t *o = store_find_or_add(list, by_id, l, &q->store);
 
-		if (l && l->image)
-			(void)snprintf(id, sizeof(id), "%s %s", l->pool, l->ceph_conf);
-		else if (l && l->path && q->store.size)
-			(void)snprintf(id, sizeof(id), "%" PRIu64, q->store.dev);
-		else
+		if (!o)
 			continue;
-		o = json_object_get(by_id, id);
-		if (!o) {
-			o = l->image ? pool_new(l) : file_system_new(l->path, &q->store);
-			if (json_array_append_new(list, o))
-				continue;
-			json_object_set_nocheck(by_id, id, o);
-		}
 		json_put_int(o, "luns", json_get_int(o, "luns") + 1);
 		json_put_int(o, "promised",
 			     json_get_int(o, "promised") +

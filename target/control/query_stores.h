@@ -9,5 +9,7 @@
 json_t *query_stores_json(const struct query_lu *v, unsigned n);
 /* The same for "store_warnings". NULL: out of memory. */
 json_t *query_store_warnings_json(const struct query_lu *v, unsigned n);
+/* "stores" without "luns" and "promised", for which no reactor is asked. Needs a visit. */
+json_t *query_store_space_json(const struct served *s);
 
 #endif
