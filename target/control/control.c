@@ -23,6 +23,7 @@
 #include "target/control/control_send.h"
 #include "target/control/control_socket.h"
 #include "target/control/host_survey.h"
+#include "target/control/load_sampler.h"
 #include "target/health/notifier.h"
 #include "target/control/pool_space.h"
 #include "target/health/problems.h"
@@ -67,6 +68,7 @@ static struct {
 	uint64_t accept_at; /* ms: not before */
 	uint64_t paths_at;  /* ms: host_survey_publish() */
 	uint64_t luns_at;   /* ms: pool_space_poll(), query_cluster_publish() */
+	uint64_t load_at;   /* ms: load_sampler_poll() */
 	uint64_t look_at;   /* ms: control_look() */
 	uint64_t notify_at; /* ms: notifier_poll() */
 	struct client clients[CLIENTS_MAX];
@@ -310,6 +312,8 @@ static int next_deadline(uint64_t now, uint64_t leave_at)
 		at = control.notify_at;
 	if (control.paths_at < at)
 		at = control.paths_at;
+	if (control.load_at < at)
+		at = control.load_at;
 	if (control.luns_at < at)
 		at = control.luns_at;
 	if (control.accept_at > now && control.accept_at < at)
@@ -358,6 +362,10 @@ static void control_turn(uint64_t leave_at)
 		client_accept();
 	if (remote->revents)
 		client_adopt();
+	if (now >= control.load_at) {
+		control.load_at = load_sampler_poll();
+		control.load_at += reactor_now_ms(); /* `now` is from before the poll */
+	}
 	if (now >= control.paths_at)
 		control.paths_at = now + host_survey_publish();
 	if (now >= control.luns_at)
@@ -394,6 +402,7 @@ static void *control_main(void *arg)
 		if (control.clients[i].state != CLIENT_FREE)
 			client_close(&control.clients[i]);
 	control_sends_cancel();
+	load_sampler_stop();
 	notifier_stop();
 	if (leave_at)
 		return NULL;

@@ -38,12 +38,8 @@ char *page_now(size_t *len);
  */
 json_t *page_preempted(void);
 
-/*
- * The load of the last hour (load_history.h), and "time_ms" (since 1970). page_load_tick() takes a
- * sample if one is due, and returns the milliseconds until the next.
- */
+/* The load of the last hour (health/load_json.h), and "time_ms" (since 1970). */
 char *page_load(size_t *len);
-int page_load_tick(void);
 
 /*
  * Tables that may have thousands of rows:

@@ -25,7 +25,6 @@
 #include "target/loop/reactor.h"
 #include "target/loop/visit.h"
 #include "target/net/net.h"
-#include "target/web/page.h"
 #include "target/web/routes.h"
 
 enum {
@@ -283,14 +282,11 @@ static bool pause_ms(int http_fd, int listen_fd, int ms)
 
 static void http_turn(int epoll_fd)
 {
-	const int tick_ms = page_load_tick();
 	int ms = conns_expire();
 	struct conn_slot *victim = conn_victim();
 	uint64_t now = reactor_now_ms(), due = victim ? victim->until - CONN_MS + GRACE_MS : 0;
 	MHD_UNSIGNED_LONG_LONG want;
 
-	if (tick_ms < ms)
-		ms = tick_ms;
 	if (MHD_get_timeout(web.http, &want) == MHD_YES && want < (unsigned)ms)
 		ms = (int)want;
 	if (due > now) {

@@ -153,7 +153,7 @@ targets:
         """What a refused command must not change: the configuration, the LUNs, and the names of all files."""
         luns = {name: [lun[member] for member in ("target", "lun", "state", "size", "readonly")] for name, lun in self.luns().items()}
         # The mock Ceph replaces its files all the time. The daemon writes these in the background, after an earlier change or for hosts.
-        background = re.compile(r"/state/(applied\.yaml|cluster-|events\.|host-luns|host-paths|notified|shown-|lu-\w+\.writers)")
+        background = re.compile(r"/state/(applied\.yaml|cluster-|events\.|host-(luns|paths)|load-history|notified|shown-|lu-\w+\.writers)")
         paths = [os.path.join(at, name) for at, dirs, files in os.walk(self.dir) if at != f"{self.dir}/ceph" for name in dirs + files]
         return self.config.read_text(), luns, sorted(path for path in paths if not background.search(path))
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Charts of the load, from the daemon's history of the last hour (load_history.h).
+// Charts of the load, from the daemon's history of the last hour (health/load_json.h).
 
 const LOAD_MS = 2500;
 const RANGES = [5, 15, 60].map((minutes) => minutes * 60000);
@@ -39,12 +39,13 @@ const xOf = (age) => Math.max(WIDTH * (1 - age / load.range), 0).toFixed(1);
 
 // A point is the mean of an interval, so it is drawn over its whole length. The line breaks where values are missing.
 function lineOf(chart, points, way, top) {
-	let line = "", reached = null;
+	let line = "", reached = Infinity;
 	for (const point of points) {
 		const value = valueOf(chart, point, way);
 		if (value === null) continue;
 		const y = (HEIGHT * (1 - value / top)).toFixed(1);
-		line += `${reached === point.age + point.length ? "L" : "M"}${xOf(point.age + point.length)} ${y}H${xOf(point.age)}`;
+		const joins = reached - point.age - point.length < load.step / 10; // age and length come from two clocks
+		line += `${joins ? "L" : "M"}${xOf(point.age + point.length)} ${y}H${xOf(point.age)}`;
 		reached = point.age;
 	}
 	return line;
