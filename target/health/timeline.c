@@ -15,6 +15,7 @@
 #include "target/base/utf8.h"
 #include "target/health/alerts.h"
 #include "target/health/incidents.h"
+#include "target/health/load.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/loop/reactor.h"
@@ -282,6 +283,7 @@ static void open_journal(const char *dir)
 	journal = j;
 	request_flush();
 	pthread_mutex_unlock(&lock);
+	load_open(dir);
 	/* No LU should wait for it. */
 	if (!replay_end || job_spawn(JOB_STATE, replay, NULL))
 		replay(NULL);
