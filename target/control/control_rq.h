@@ -134,6 +134,9 @@ json_t *control_host_paths(struct control_request *rq);
 json_t *control_host_forget_paths(struct control_request *rq);
 json_t *control_can_stop(struct control_request *rq);
 
+/* control_load.c */
+json_t *control_load(struct control_request *rq);
+
 /* control_reload.c */
 json_t *control_reload(struct control_request *rq);
 json_t *control_upgrade(struct control_request *rq);

@@ -36,6 +36,8 @@ SERVER = {
 CLOSED = {f"session close {IQN}:a": ["CLOSED, TARGET, TSIH, PEER"]}
 PRUNED = {"pr prune --dry-run disk": ["KEY, HOLDER, INITIATOR, ISID, GROUP, NOT LOGGED IN SINCE",
                                       "KEY, HOLDER, INITIATOR, ISID, GROUP, NOT LOGGED IN SINCE, KEPT"]}
+LOAD = {"history --load": ["TIME, IOPS, READ/S, WRITTEN/S, LATENCY, WORST, USED, LUN, HOST, GAP",
+                           "LUN, IOPS, READ/S, WRITTEN/S, LATENCY, WORST, USED", "HOST, IOPS, READ/S, WRITTEN/S, LATENCY"]}  # in load.py
 JOBS = {"job list": ["JOB, KIND, LUNS, SNAPSHOT, CLONE, STARTED, DONE, TOTAL"]}  # jobs.py has it printed
 GATEWAY = {"cluster status": ["GATEWAY, STATE, SINCE, LUNS, GROUPS, HOST, +TAKEOVER", "LUN, GATEWAY, MOVES TO, SIZE"]}
 
@@ -93,7 +95,7 @@ class Server(Tables, CommandTest):
         self.check(PRUNED)
 
     def test_no_table_is_left_out(self):
-        groups = SERVER, CLOSED, PRUNED, JOBS, GATEWAY
+        groups = SERVER, CLOSED, PRUNED, LOAD, JOBS, GATEWAY
         pinned = {table.replace("+", "") for group in groups for tables in group.values() for table in tables}
         found = {", ".join(re.findall(r'{ "([^"]+)"', columns)) for path in pathlib.Path("target").rglob("cli_*.c")
                  for columns in re.findall(r"struct cli_column \w+\[\] = {(.*?)};", path.read_text(), re.S)}
