@@ -74,6 +74,16 @@ static json_t *cmd_problem_list(struct control_request *rq)
 	return control_answer(result);
 }
 
+static json_t *cmd_history(struct control_request *rq)
+{
+	if (control_flag(rq, "load"))
+		return control_load(rq);
+	if (control_number(rq, "until") || control_number(rq, "step"))
+		return control_error("bad_request", NULL,
+				     "events have no --until or --step (expected with --load)");
+	return control_history(rq);
+}
+
 static json_t *cmd_top(struct control_request *rq)
 {
 	return control_answer(query_top_json());
@@ -130,8 +140,10 @@ static const struct control_cmd cmds[] = {
 	  control_problem_ack, .route = { TO_PEERS, .changes = true } },
 	{ "problem unack", ARGS(TEXT("kind", REQUIRED), TEXT("subject"), OBJECT("seen")),
 	  WAITS_STATE, control_problem_unack, .route = { TO_PEERS, .changes = true } },
-	{ "history", ARGS(NUMBER("since", .expected = "seconds since 1970, 1 or more")),
-	  WAITS_STATE, control_history, .route = { TO_PEERS } },
+	{ "history",
+	  ARGS(NUMBER("since", .expected = "seconds since 1970, 1 or more"), FLAG("load"),
+	       NUMBER("until", .expected = "seconds since 1970, 1 or more"), NUMBER("step")),
+	  WAITS_STATE, cmd_history, .route = { TO_PEERS } },
 	{ "notify test", NULL, WAITS_DISKS, cmd_notify_test },
 	{ "target list", NULL, WAITS_NOT, control_target_list },
 	{ "target show", ARGS(TEXT("target")), WAITS_NOT, control_target_show },

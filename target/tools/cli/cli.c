@@ -23,6 +23,7 @@
 #include "target/tools/cli/terminal/cli_document.h"
 #include "target/tools/cli/terminal/cli_error.h"
 #include "target/tools/cli/cli_help.h"
+#include "target/tools/cli/query/cli_load.h"
 #include "target/tools/cli/query/cli_pair.h"
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/terminal/cli_json.h"
@@ -305,6 +306,8 @@ static int show(const struct cli *cli, json_t *answer)
 		cli_show_json(stdout, result);
 	else if (cli_flag(&cli->a, "counts"))
 		cli_show_counts(stdout, result);
+	else if (cli_flag(&cli->a, "load"))
+		cli_show_load(stdout, result);
 	else
 		cli->cmd->show(stdout, result);
 	if (written())

@@ -162,11 +162,20 @@ const struct cli_cmd cli_cmds[] = {
 	{ "problem unack", "KIND [SUBJECT]", .help = "let an acknowledged problem count again",
 	  .show = cli_show_problems, .example = "problem unack lun_offline csv1" },
 	{ "history",
-	  .opts = OPTS({ "since", .arg = "TIME", .value = value_since,
-			 .expected = "a time in UTC, such as '2026-11-22 03:00', or how long "
-				     "ago, such as 2h",
-			 .help = "omit events older than TIME (default: 24h)" }),
-	  .help = "show past problems, incidents, jobs and configuration changes",
+	  .opts = OPTS(
+		  { "since", .arg = "TIME", .value = value_since,
+		    .expected = "a time in UTC, such as '2026-11-22 03:00', or how long "
+				"ago, such as 2h",
+		    .help = "begin at TIME (default: 24h)" },
+		  { "load", .help = "show IOPS, latency, space, and the busiest LUNs and hosts" },
+		  { "until", .arg = "TIME", .value = value_since,
+		    .expected = "a time in UTC, such as '2026-11-22 04:00', or how long "
+				"ago, such as 1h",
+		    .help = "with --load: end at TIME" },
+		  { "step", .arg = "DURATION", .value = value_duration,
+		    .expected = "a duration, such as 5s, 5m or 1h",
+		    .help = "with --load: the length of a row" }),
+	  .help = "show past problems, incidents, jobs and changes, or the load",
 	  .show = cli_show_events, .example = "history --since 7d" },
 	{ "top",
 	  .opts = OPTS({ "once", .local = true,
