@@ -25,6 +25,30 @@ paths:
           content: {application/json: {schema: {$ref: "#/components/schemas/Status"}}}
         default: {$ref: "#/components/responses/Error"}
 
+  /v1/load:
+    get:
+      operationId: getLoad
+      summary: The load of this server and of the token's disks, for up to a week.
+      description: As `history` with `load` in holdfast-control(7), but without hosts, stores and other LUNs.
+      parameters:
+        - {name: since, in: query, description: "Seconds since 1970. Default: a day before the end.", schema: {type: integer, minimum: 1}}
+        - {name: until, in: query, description: "Seconds since 1970. Default: now.", schema: {type: integer, minimum: 1}}
+        - {name: step, in: query, description: "Seconds, rounded up to what is stored.", schema: {type: integer, minimum: 1}}
+      responses:
+        "200":
+          description: The points, oldest first; their sum; and each disk's present space and latency.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [step_s, points, summary, disks]
+                properties:
+                  step_s: {type: integer}
+                  points: {type: array, items: {$ref: "#/components/schemas/LoadPoint"}}
+                  summary: {$ref: "#/components/schemas/LoadPoint"}
+                  disks: {type: array, items: {$ref: "#/components/schemas/Load"}}
+        default: {$ref: "#/components/responses/Error"}
+
   /v1/disks:
     get:
       operationId: listDisks
@@ -328,6 +352,30 @@ components:
       type: string
       pattern: "^([0-9a-f]{16}){1,2}$"
       description: The NAA designator. Linux shows it as `naa.NAA`, and multipath as `3NAA`.
+    Load:
+      type: object
+      properties:
+        name: {$ref: "#/components/schemas/Name"}
+        commands: {type: integer, format: int64}
+        iops: {type: integer}
+        read_per_s: {type: integer, format: int64, description: Bytes.}
+        written_per_s: {type: integer, format: int64, description: Bytes.}
+        mean_us: {type: [integer, "null"], format: int64}
+        p99_us: {type: [integer, "null"], format: int64}
+        worst_us: {type: [integer, "null"], format: int64}
+        size: {type: integer, format: int64}
+        used: {type: [integer, "null"], format: int64}
+    LoadPoint:
+      type: object
+      required: [time, measured_ms]
+      properties:
+        time: {type: string, format: date-time}
+        measured_ms: {type: integer, description: 0 in a gap.}
+        all: {$ref: "#/components/schemas/Load"}
+        read: {$ref: "#/components/schemas/Load"}
+        write: {$ref: "#/components/schemas/Load"}
+        flush: {$ref: "#/components/schemas/Load"}
+        disks: {type: array, items: {$ref: "#/components/schemas/Load"}, description: Those among the server's busiest LUNs.}
     HostActivity:
       type: array
       items:

@@ -38,7 +38,7 @@ class Calls(Fixture):
             self.assertEqual(sorted(re.findall(r'\{ API_(\w+), "(v1[^"]*)"', source.read())),
                              sorted((method, path[1:]) for method, path in openapi.OPERATIONS.values()))
         sizes = re.findall(r"""'(?:size|quota|provisioned|total|used|free)': {(.*?)}""", str(openapi.SPEC))
-        self.assertEqual(["'format': 'int64'" in size for size in sizes], [True] * 8)
+        self.assertEqual(["'format': 'int64'" in size for size in sizes], [True] * 10)
         for method, path in openapi.OPERATIONS.values():
             self.assertIn(f"`{method} {path}`", openapi.GUIDE)
         for path, method in itertools.product(openapi.SPEC["paths"], openapi.METHODS):
@@ -55,7 +55,7 @@ class Calls(Fixture):
             self.assertEqual((first[0], second[0]), (201 if name == "cloneSnapshot" else 200, 200), (name, first, second))
             if "deleted" in first[1]:
                 self.assertEqual((first[1]["deleted"], second[1]["deleted"]), (name != "deleteStaleLun", False))
-            elif name != "getStatus":
+            elif name not in ("getStatus", "getLoad"):
                 self.assertEqual(first[1], second[1])
             for left in self.names():
                 self.gives(200, "deleteDisk", disk=left)
@@ -102,6 +102,21 @@ class Calls(Fixture):
         self.assertEqual((hosts.read(a, new), self.snapshots("base")), (0, []))
         self.assertEqual(len({d["naa"] for d in (base, again, clone, new)}), 4)
         self.assertEqual(len({d["lun"] for d in (base, again, clone, new)}), 4)
+
+    def test_load(self):
+        disk, hosts = self.create("d"), self.hosts()
+        a = hosts.login("a")
+
+        def recorded():
+            hosts.write(a, disk, 1)
+            return self.gives(200, "getLoad", query="?since=1&step=86400")["summary"].get("disks")
+        soon(recorded)
+        own = self.gives(200, "getLoad", query="?step=3600")
+        self.assertEqual((own["step_s"], [d["name"] for d in own["disks"] + own["summary"]["disks"]]), (3600, ["d", "d"]))
+        foreign = self.gives(200, "getLoad", token=self.new_token("target", target=f"{IQN}:other"))
+        self.assertEqual(re.findall(r'"name": "(.*?)"', json.dumps(foreign)), ["neighbour"])
+        for bad in "?since=", "?since=1h", "?step=0", "?since=2&until=2", "?force=true", f"?until={2**63}":
+            self.gives("bad_argument", "getLoad", query=bad)
 
     def test_late_delete(self):
         query = "?naa=" + self.create("d")["naa"]
@@ -379,7 +394,7 @@ class Access(Fixture):
                 self.gives("unauthorized", name, token=token, **arguments)
             self.gives("forbidden" if name in CHANGES else 200, name, token=reader, **arguments)
             expected = {"getStatus": 200, "listDisks": 200, "deleteDisk": 200, "createDisk": "exists", "listStaleLuns": 200,
-                        "deleteStaleLun": 200}.get(name, "not_found")
+                        "deleteStaleLun": 200, "getLoad": 200}.get(name, "not_found")
             for token in foreign:
                 self.gives(expected, name, token=token, **arguments)
             for lun in "outside", "neighbour":

@@ -11,7 +11,7 @@
 enum { SIZE_UNIT = 4096 };
 #define DISK_SIZE_MAX (1LL << 53) /* as in the configuration */
 
-enum { TAKES_SIZE = 1, TAKES_NAME_AND_NAA = 2, TAKES_NAA = 4 };
+enum { TAKES_SIZE = 1, TAKES_NAME_AND_NAA = 2, TAKES_NAA = 4, TAKES_PERIOD = 8 };
 
 /* The paths and operations of conf/api/openapi.yaml. */
 static const struct route {
@@ -22,6 +22,7 @@ static const struct route {
 	const char *flag; /* the name of a query parameter that is true or false */
 } routes[] = {
 	{ API_GET, "v1/status", call_status },
+	{ API_GET, "v1/load", call_load, TAKES_PERIOD },
 	{ API_GET, "v1/disks", call_list },
 	{ API_GET, "v1/disks/{disk}", call_get },
 	{ API_PUT, "v1/disks/{disk}", call_create, TAKES_SIZE },
@@ -154,6 +155,26 @@ static bool take_body(struct call *c, const struct route *r, const json_t *body)
 	       txn_fail(&c->error, TXN_BAD_ARGUMENT, "this call takes no body");
 }
 
+/* Returns 1 if the parameter is there and valid, else 0. */
+static size_t take_seconds(const json_t *query, const char *name, uint64_t *seconds)
+{
+	const char *text = json_string_value(json_object_get(query, name));
+
+	return text && text_number(text, seconds) && *seconds && *seconds <= INT64_MAX;
+}
+
+static bool take_period(struct call *c, const json_t *query)
+{
+	const size_t valid = take_seconds(query, "since", &c->since) +
+			     take_seconds(query, "until", &c->until) +
+			     take_seconds(query, "step", &c->step);
+
+	return (valid == json_object_size(query) && (!c->until || c->since < c->until)) ||
+	       txn_fail(&c->error, TXN_BAD_ARGUMENT,
+			"expected since and a later until in seconds since 1970, or step in "
+			"seconds");
+}
+
 static bool take_query(struct call *c, const struct route *r, const json_t *query)
 {
 	const char *flag = r->flag ? json_string_value(json_object_get(query, r->flag)) : NULL;
@@ -161,6 +182,8 @@ static bool take_query(struct call *c, const struct route *r, const json_t *quer
 
 	if (!json_object_size(query))
 		return true;
+	if (r->takes & TAKES_PERIOD)
+		return take_period(c, query);
 	if (!r->flag)
 		return txn_fail(&c->error, TXN_BAD_ARGUMENT, "this call takes no query");
 	c->naa = takes_naa ? json_string_value(json_object_get(query, "naa")) : NULL;

@@ -27,16 +27,18 @@ struct call {
 	bool flag;	 /* the call's query parameter is true */
 	bool force;	 /* that parameter is "force" */
 
+	uint64_t since, until, step; /* seconds */
+
 	struct turn_claim claim;
 	uint64_t waited_us; /* for jobs */
 };
 
-/* ---- the calls (call_disk.c, call_snapshot.c) ------------------------------------------------ */
+/* ---- the calls (call_disk.c, call_snapshot.c, call_load.c) ----------------------------------- */
 
 /* Each returns the body of its response as a new reference, or NULL after an error. */
 typedef json_t *call_fn(struct call *c);
 call_fn call_status, call_list, call_get, call_create, call_grow, call_rename, call_delete;
-call_fn call_map, call_unmap, call_stale_list, call_stale_delete;
+call_fn call_map, call_unmap, call_stale_list, call_stale_delete, call_load;
 call_fn call_snapshot_list, call_snapshot_create, call_snapshot_delete, call_rollback, call_clone;
 
 /* ---- the daemon (call_daemon.c). False and NULL mean that the call has failed. --------------- */
