@@ -505,6 +505,13 @@ optionally *subject*, and return the matching ones. Gateways pass *seen* to each
 *subject*, *level* and *advice*, which may be null. Gateways add *gateway*. Here and after an
 acknowledgement, *missing* lists the gateways without a complete answer.
 
+With *load* it also takes *until* and *step* (seconds; 1 gives the finest), and returns *step_s*, *points*
+and their *summary*. A point has *time* (its start) and *measured_ms* (0: a gap). Its *all*, *read*, *write*
+and *flush*, and its busiest *luns* and *hosts* (with *name*), have *commands*, *iops*, *read_per_s* and
+*written_per_s* (bytes), and *mean_us*; except for hosts also *worst_us* and *p99_us* (of the worst 5 s).
+LUNs have *used* (null except for writable files), and the fullest *stores* *name*, *used* and *size*. The
+result's own *luns* has the present *size*, *used* and latencies of every LUN.
+
 *notify test* takes no arguments, and lists the channels in *sent*. *initiator forget* can be limited to
 the numbers in *luns*. It returns *target*, *initiator*, *dry_run*, the freed *luns* and their *count*.
 

@@ -224,6 +224,10 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	snapshots. Problems are checked every 30 s, or every 5 s with notifications. The last 10,000 to
 	20,000 records are kept. A gateway adds the last 2,000 events of each other one that answers.
 
+*history --load* [*--since* _TIME_] [*--until* _TIME_] [*--step* _DURATION_]
+	Shows the load of the last 24 hours, or of any period of the last week. LUN and HOST moved the most
+	bytes, USED is the space of file systems and pools, and GAP is time without measurements.
+
 *notify test*
 	Has the daemon send a test message on each configured channel, and a heartbeat.
 

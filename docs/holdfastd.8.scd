@@ -368,7 +368,7 @@ _/var/lib/holdfast_
 	  rollback or restore, and *lun delete*.
 	- _lu-\*.reclaimed_: the warning that snapshots were deleted for space.
 	- _notified\*.json_: the problems that each channel has reported.
-	- _events.0_, _events.1_: the journal of *holdfast history*.
+	- _events.0_, _events.1_, _load-history_: the data of *holdfast history*.
 	- _acknowledged.json_: the acknowledged problems.
 	- _backups.json_, _lu-\*.lineage_, _backup-ssh/_: the results of backup jobs, the proof that a
 	  disk descends from its backup, and the SSH key.
