@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The daemon's history of the load (load_history.h). It is in memory. One thread, which does nothing
- * else, reads the file load-history in state_dir once, and then writes changed slots in place. It
+ * The daemon's history of the load (load_history.h). It is in memory. A thread that does nothing
+ * else reads the file load-history in state_dir once, and then writes changed slots in place. It
  * never syncs, and holds no lock during I/O. All functions: any thread but a reactor.
  */
 #ifndef TARGET_HEALTH_LOAD_H
