@@ -8,6 +8,7 @@
 # shellcheck disable=SC2016
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pair.sh"
+hf_linux_default 6.1
 hf_begin drbd
 HF_SERVER_ROOT=${HF_SERVER_ROOT:-debian13}
 . "$HF_DIR/lib-drbd.sh"

@@ -5,6 +5,7 @@
 #	HF_EVENTS="NAME ..."	only these of the functions event_*, in this order
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pair.sh"
+hf_linux_default 6.1
 hf_begin pair-alone
 HF_SERVER_ROOT=${HF_SERVER_ROOT:-debian13}
 . "$HF_DIR/lib-drbd.sh"
