@@ -501,7 +501,7 @@ takes *force*, *dry_run*, *no_snapshot*, *salvage*, *rehearsal*, *new_device* an
 optionally *subject*, and return the matching ones. Gateways pass *seen* to each other.
 
 *history* takes *since* (seconds since 1970), and returns *events*, oldest first. Each has *time*, *event*
-(begin, worse, better, end, incident, start, upgrade, stop, config, job, witness or gap) and *text*; and *kind*,
+(begin, worse, better, end, incident, start, upgrade, stop, config, job, host, witness or gap) and *text*; and *kind*,
 *subject*, *level* and *advice*, which may be null. Gateways add *gateway*. Here and after an
 acknowledgement, *missing* lists the gateways without a complete answer.
 

@@ -37,6 +37,7 @@ void session_path_resume(struct session *s, struct paths_lost lost)
 
 void session_path_first_command(const struct session *s, const uint8_t *cdb)
 {
+	/* After a reconnection, iscsid has the kernel read the VPD pages again. */
 	enum { INQUIRY = 0x12, EVPD = 0x01, REPORT_LUNS = 0xa0 };
 
 	path_first_command(s->path,

@@ -25,6 +25,7 @@ enum {
 	/* A path flaps if it breaks so often, each time within FLAP_MS of the last. */
 	FLAPS = 3,
 	FLAP_MS = 600000,
+	REBOOTS = 3,	       /* in a row, likewise; further absences are outages */
 	STRANGER_REFUSALS = 3, /* at a host's address, before they count as its own */
 	SEARCHES_PER_S = 16,   /* for such a host, because each visits the whole table */
 };
@@ -50,6 +51,8 @@ struct host {
 	uint64_t cut_ms, silent_ms;
 	uint64_t joint_cuts; /* cuts.joint before that */
 	uint64_t outage_ms;  /* of an absence that has ended, and may have been a reboot; or 0 */
+	unsigned absences;   /* in a row */
+	uint64_t return_ms;  /* reactor_now_ms() at the end of the last one */
 	unsigned strangers; /* refusals of unknown initiators at its address since its last login */
 };
 
@@ -399,6 +402,16 @@ static void report_outage(const struct path_entry *e)
 	h->outage_ms = 0;
 }
 
+/*
+ * With the lock. A scan does not prove a reboot: after 60 s without a path, Windows removes a disk
+ * and has to find it again.
+ */
+static bool may_have_rebooted(const struct host *h)
+{
+	return h->joint_cuts == cuts.joint && h->outage_ms < PATH_BOOT_US / 1000 &&
+	       h->absences <= REBOOTS;
+}
+
 /* With the lock. Reports the faults that were too short to be notified as problems. */
 static void report_return(struct path_entry *e)
 {
@@ -406,10 +419,13 @@ static void report_return(struct path_entry *e)
 	struct host *h = e->host;
 	const uint64_t now = reactor_now_ms(), down_ms = now - h->cut_ms;
 
-	if (h->cut_ms && down_ms + h->silent_ms >= least_ms && down_ms < 2 * PATH_BOOT_US / 1000)
+	if (h->cut_ms && down_ms + h->silent_ms >= least_ms && down_ms < 2 * PATH_BOOT_US / 1000) {
 		h->outage_ms = MAX(down_ms + h->silent_ms, 1);
-	if (h->cut_ms && h->joint_cuts != cuts.joint)
-		report_outage(e);
+		h->absences = now - h->return_ms < FLAP_MS ? h->absences + 1 : 1;
+		h->return_ms = now;
+		if (!may_have_rebooted(h))
+			report_outage(e);
+	}
 	if (cuts.last_host == initiator_hash(h->row.initiator))
 		cuts.last_ms = 0;
 	h->cut_ms = 0;
@@ -432,6 +448,10 @@ void path_first_command(struct path_entry *e, bool scans)
 		return;
 	pthread_mutex_lock(&table.lock);
 	if (scans && e->host->outage_ms) {
+		event_report(EVENT("host", "host_rebooted", e->host->row.initiator),
+			     "%s had no path to %s for %u s, and has probably rebooted",
+			     e->host->row.initiator, e->host->row.target,
+			     (unsigned)(e->host->outage_ms / 1000));
 		e->host->outage_ms = 0;
 		for (struct path_entry *other = e->host->paths; other; other = other->next) {
 			other->broke = false;

@@ -192,7 +192,7 @@ class Paths(TwoNetworks, CommandTest):
         b.connect(self)
         for _ in range(3):
             vanish(inquiry, self.a)
-            vanish(report_luns, b)
+        vanish(report_luns, b)
         vanish("00" * 6, b)
         soon(incidents)
         self.assertEqual(incidents(), [("host_outage", "b")])

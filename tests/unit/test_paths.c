@@ -2,6 +2,7 @@
 /* The table of the hosts' paths, its stored format, and the rules that judge them. */
 #include <string.h>
 
+#include "target/base/event.h"
 #include "target/observe/path_json.h"
 #include "target/observe/paths.h"
 #include "tests/unit/unit.h"
@@ -205,6 +206,44 @@ static void test_strangers_at_an_address(void)
 	paths_forget();
 }
 
+static unsigned outages, reboots;
+
+static void count_event(const struct event_report *e, const char *text)
+{
+	outages += !strcmp(e->kind, "host_outage");
+	reboots += !strcmp(e->kind, "host_rebooted");
+}
+
+static void test_reboot_or_outage(void)
+{
+	static const struct {
+		const char *host;
+		unsigned times, silent_s, scans, outages, reboots;
+	} cases[] = {
+		{ "reconnects at once", 1, 0, false, 0, 0 },
+		{ "goes on", 1, 10, false, 1, 0 },
+		{ "reboots", 3, 10, true, 0, 3 },
+		{ "has lost its disk", 1, 60, true, 1, 0 },
+		{ "has a bad cable", 5, 20, true, 2, 3 },
+	};
+
+	event_set_sink(count_event);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct path_key *key = KEY(cases[i].host, "[::1]:7", true);
+		struct path_entry *e = path_begins(key);
+
+		outages = reboots = 0;
+		for (unsigned k = 0; k < cases[i].times; k++) {
+			path_ends(e, PATH_END_LOST, cases[i].silent_s * UINT64_C(1000000));
+			e = path_begins(key);
+			path_first_command(e, cases[i].scans);
+		}
+		CU_ASSERT(outages == cases[i].outages && reboots == cases[i].reboots);
+		path_ends(e, PATH_END_LOGOUT, 0);
+	}
+	paths_forget();
+}
+
 static void test_memory_is_bounded(void)
 {
 	struct path_entry *stays = path_begins(KEY("stays", "[::1]:7", true));
@@ -248,4 +287,5 @@ static void test_format_1(void)
 }
 
 UNIT_MAIN("paths", UNIT(test_rules), UNIT(test_addresses), UNIT(test_sessions_on_one_path),
-	  UNIT(test_strangers_at_an_address), UNIT(test_memory_is_bounded), UNIT(test_format_1))
+	  UNIT(test_strangers_at_an_address), UNIT(test_reboot_or_outage),
+	  UNIT(test_memory_is_bounded), UNIT(test_format_1))
