@@ -2,7 +2,8 @@
 /*
  * Besides "level", "degree" and "text", a known problem has: "present", whether the last update had
  * it; "since", when that changed; "active"; "doublings" of ALERT_CLEAR_S; "trend", how the last
- * update compared with it, and "trend_since"; "acknowledged"; "advice"; and "repair".
+ * update compared with it, and "trend_since"; "acknowledged"; "advice"; "repair"; and, unless it
+ * was only restored, "kind" and "subject".
  */
 #include "target/health/alerts.h"
 
@@ -162,6 +163,8 @@ static void follow(json_t *alert, const json_t *p, const json_t *delivered, int6
 	if (trend < 0 && doublings < ALERT_DOUBLINGS)
 		json_put_int(alert, "doublings", (uint64_t)doublings + 1);
 	describe(alert, p);
+	json_put_string(alert, "kind", json_get_text(p, "kind"));
+	json_put_string(alert, "subject", json_get_text(p, "subject"));
 }
 
 /* Notes whether the unsent problems have changed, other than in their texts. */
@@ -243,6 +246,17 @@ json_t *alerts_active(const struct alerts *a)
 		if (flag(p, "active"))
 			put_stored(active, key, p);
 	return active;
+}
+
+json_t *alerts_subjects(const struct alerts *a, const char *kind)
+{
+	json_t *subjects = json_object(), *p;
+	const char *key;
+
+	json_object_foreach(a->known, key, p)
+		if (flag(p, "active") && !strcmp(json_get_text(p, "kind"), kind))
+			json_put_bool(subjects, json_get_text(p, "subject"), true);
+	return subjects;
 }
 
 void alerts_delivered(struct alerts *a, json_t *active, int64_t now)
@@ -364,7 +378,8 @@ static void summarize(const struct alerts *a, const char *host, const char *pref
 		if (flag(p, "active") && health_level(p) > m->level)
 			m->level = health_level(p);
 	(void)snprintf(m->summary, sizeof(m->summary), "Holdfast %s on %s: %s%s",
-		       health_name(m->level), host, prefix, health_text(subject));
+		       health_name(m->level), host, prefix,
+		       subject ? health_text(subject) : "notifications work again");
 	for (char *c = m->summary; *c; c++)
 		if (*c < ' ' || *c > '~')
 			*c = '?';

@@ -44,6 +44,8 @@ struct alert_message {
 bool alerts_update(struct alerts *a, json_t *problems, int64_t now);
 /* A new object, which shares nothing with a. */
 json_t *alerts_active(const struct alerts *a);
+/* Likewise, with the subjects of the active problems of a kind as its keys. */
+json_t *alerts_subjects(const struct alerts *a, const char *kind);
 /* Takes over a result of alerts_active(). */
 void alerts_delivered(struct alerts *a, json_t *active, int64_t now);
 void alerts_message(const struct alerts *a, const char *host, struct alert_message *m);

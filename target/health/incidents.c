@@ -12,6 +12,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static bool configured[NOTIFY_CHANNELS];
 /* By key: the members of incidents_due(), and "sent", the time of the last message. */
 static json_t *tables[NOTIFY_CHANNELS];
+static json_t *lost_hosts[NOTIFY_CHANNELS];
 
 /* A clock that was set back must not suppress alerts until it has caught up. */
 static int64_t age(const json_t *entry, const char *member, int64_t now)
@@ -31,10 +32,19 @@ void incidents_configure(const struct config *cfg)
 	pthread_mutex_unlock(&lock);
 }
 
+void incidents_set_lost_hosts(enum notify_channel channel, json_t *initiators)
+{
+	pthread_mutex_lock(&lock);
+	json_decref(lost_hosts[channel]);
+	lost_hosts[channel] = initiators;
+	pthread_mutex_unlock(&lock);
+}
+
 void incidents_address(json_t *record, int64_t now)
 {
-	const char *kind = json_get_text(record, "kind");
-	json_t *own = json_sprintf("%s/%s", kind, json_get_text(record, "subject"));
+	const char *kind = json_get_text(record, "kind"),
+		   *subject = json_get_text(record, "subject");
+	json_t *own = json_sprintf("%s/%s", kind, subject);
 	const char *key = json_string_value(own) ?: kind;
 	json_t *channels = json_array();
 	bool full = false;
@@ -44,6 +54,8 @@ void incidents_address(json_t *record, int64_t now)
 		const json_t *entry = json_object_get(tables[i], key);
 
 		if (!configured[i] || (entry && age(entry, "at", now) < INCIDENT_SAME_S))
+			continue;
+		if (!strcmp(kind, "host_outage") && json_object_get(lost_hosts[i], subject))
 			continue;
 		full |= !entry && json_object_size(tables[i]) >= INCIDENT_SUBJECTS;
 		json_array_append_new(channels, json_string(notify_channel_names[i]));

@@ -22,6 +22,8 @@ enum {
 
 /* Sets the channels that later incidents are for. cfg may be NULL. */
 void incidents_configure(const struct config *cfg);
+/* Takes over alerts_subjects() of host_lost. The return of these hosts needs no second alert. */
+void incidents_set_lost_hosts(enum notify_channel channel, json_t *initiators);
 /* Adds "key" and "channels" to the record of a new incident. */
 void incidents_address(json_t *record, int64_t now);
 /* Takes account of a new record of any event. */

@@ -377,6 +377,7 @@ static bool update_alerts(struct notifier *n, json_t *status, int64_t now)
 		due = problems && alerts_update(&n->alerts, problems, now);
 	}
 	json_decref(problems);
+	incidents_set_lost_hosts(n->channel, alerts_subjects(&n->alerts, "host_lost"));
 	/* Before the message, which may wait or hang until the daemon has ended. */
 	n->unsaved |= n->alerts.unsaved;
 	n->alerts.unsaved = false;

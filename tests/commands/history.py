@@ -29,6 +29,10 @@ class History(TwoNetworks, CommandTest):
     def sent(self, text):
         return (self.dir / "messages").read_text().count(text)
 
+    def sent_outage(self):
+        """A stall can make it a long one."""
+        return self.sent("had no path") + self.sent("lost all its paths")
+
     def stored(self, name, text):
         path = self.dir / "state" / name
         soon(lambda: path.exists() and text in path.read_text())
@@ -100,7 +104,7 @@ class History(TwoNetworks, CommandTest):
         self.crash()
         soon(lambda: len(self.events("incident")) == 2)
         self.cut(self.host(), 1, 2)
-        soon(lambda: self.sent("had no path"))
+        soon(lambda: self.sent_outage())
         self.assertEqual(self.sent("daemon crashed"), 1)
 
     def test_power_cut(self):
@@ -118,6 +122,17 @@ class History(TwoNetworks, CommandTest):
             self.cut(host, 2)
         soon(lambda: self.sent("to portal net2 has broken 3 times\n  advice: ") and self.events("incident") == ["path_flapping"])
 
+    def test_a_long_outage_has_one_alert(self):
+        (self.dir / "down").touch()  # so the problem is not resolved before the host's first command
+        host = self.host()
+        host.lose(list(host.sessions))
+        self.stored("notified.json", "lost all its paths")
+        self.cut(host)
+        soon(lambda: self.events("incident") == ["host_outage"])
+        (self.dir / "down").unlink()
+        soon(lambda: self.sent("Resolved:"))
+        self.assertTrue(self.sent("a has lost all its paths") and not self.sent("had no path"))
+
     def test_takeover(self):
         a, b = self.host("a"), self.host("b")
         self.does(a, 1, "register", "0xa")
@@ -132,7 +147,7 @@ class History(TwoNetworks, CommandTest):
         self.stored("events.0", '"start"')
         self.injector.arm(fault, 1, "pwrite events.")
         self.cut(self.host(), 1, 2)
-        soon(lambda: self.sent("had no path") and self.injector.hit())
+        soon(lambda: self.sent_outage() and self.injector.hit())
         self.injector.disarm()
 
     def test_journal_hangs(self):

@@ -110,9 +110,8 @@ class Alerts(Mocks):
         for host in hosts:
             host.unplugged.clear()
             self.boot(host).log_out()
-            # By the real clock it was short, so it is an incident as well.
-            self.outages.append(Outage("host_outage", f"{host.name}.* had no path"))
-            self.eventually(lambda: self.check_history(self.outages[-1]))
+            # By the real clock it was short, so the history has an incident as well.
+            self.eventually(lambda h=host: self.check_history(Outage("host_outage", f"{h.name}.* had no path")))
 
     # ---- obstacles
 

@@ -63,6 +63,10 @@ static void test_end(void)
 	CU_ASSERT_EQUAL(elapse(ALERT_CLEAR_S, NULL), 0);
 	CU_ASSERT_EQUAL(elapse(5, NULL), 1);
 	CU_ASSERT_EQUAL(last.level, HEALTH_OK);
+	/* A channel that has failed sends one even without a change. */
+	free(last.body);
+	alerts_message(&alerts, "host", &last);
+	CU_ASSERT_STRING_EQUAL(last.summary, "Holdfast OK on host: notifications work again");
 }
 
 static void test_flapping(void)
