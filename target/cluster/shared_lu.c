@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/event.h"
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/message.h"
 #include "target/cluster/protocol/lun_fingerprint.h"
@@ -331,6 +332,9 @@ void seat_offer(struct share *s, uint64_t gateway, enum offer why)
 			continue;
 		log_warn("event=seat_offered lun=%s gateway=%s to=%s msg=\"%s\"", s->lun,
 			 cluster_state.self.name, g->name, text[why]);
+		if (strcmp(s->offer, g->name) != 0)
+			event_report(EVENT("job", "move", s->lun),
+				     "%s is offered to gateway %s: %s", s->lun, g->name, text[why]);
 		if (why == OFFER_DISK) {
 			s->unreached = s->seat.epoch;
 			s->unreached_at = cluster_now();

@@ -15,6 +15,7 @@
 #include "target/live/reload.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
+#include "target/manage/openers.h"
 #include "target/net/conn.h"
 
 enum { SLICE_MS = 100, REMOVE_MS = 20000 };
@@ -90,12 +91,29 @@ static void follow_main(void *unused)
 		shared_config_poll();
 }
 
+/* Without Ceph a gateway has no LUN, but it needs its history, which also has unsent alerts. */
+static void open_history(void *unused)
+{
+	struct visit visit;
+	bool empty;
+
+	if (!apply_lock())
+		return;
+	visit_begin(&visit);
+	empty = !daemon_cfg()->ntargets;
+	visit_end(&visit);
+	if (empty)
+		openers_open_state_dir();
+	apply_unlock();
+}
+
 void follow_start(void)
 {
 	struct shared_config_state s;
 
 	if (!cluster_on())
 		return;
+	apply_spawn(open_history);
 	pthread_mutex_lock(&follower.lock);
 	follower.started = true;
 	pthread_mutex_unlock(&follower.lock);

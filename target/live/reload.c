@@ -211,6 +211,27 @@ static void report_change(const json_t *change)
 	free(list);
 }
 
+/* next: the configuration of the plan, which is not applied yet. */
+static void report_changes(const struct plan *p, const struct config *next)
+{
+	const struct config *now = served()->cfg;
+	json_t *c, *item;
+	size_t i, k;
+
+	/* At each start, a gateway gets the whole shared configuration. */
+	if (next->text.shared && !now->text.shared && !now->ntargets)
+		return;
+	json_array_foreach(p->changes, i, c) {
+		json_t *items = plan_changed_items(c, now, next);
+
+		json_array_foreach(items, k, item)
+			report_change(item);
+		if (!json_array_size(items))
+			report_change(c);
+		json_decref(items);
+	}
+}
+
 static void log_changes(const struct plan *p, const char *file, json_t *effects)
 {
 	bool restart = false; /* an upgrade refuses the whole file for one such key */
@@ -224,8 +245,6 @@ static void log_changes(const struct plan *p, const char *file, json_t *effects)
 			 json_string_value(json_object_get(c, "what")),
 			 LOG_Q(json_string_value(json_object_get(c, "name"))),
 			 json_string_value(json_object_get(c, "action")));
-	json_array_foreach(p->changes, i, c)
-		report_change(c);
 	json_array_foreach(effects, i, c)
 		log_info("event=host_effect effect=%s msg=%s",
 			 json_string_value(json_object_get(c, "effect")),
@@ -322,6 +341,7 @@ static void carry_out(struct reload *r, const struct plan *p, struct served *nex
 	for (i = 0; i < p->nends; i++)
 		if (opening_is_deleted_by(p->ends[i].lu->opening, next->cfg))
 			deleted = p->ends[i].name;
+	report_changes(p, next->cfg);
 	/* What is replaced goes away when all visits have ended: also this one. */
 	visit_end(r->visit);
 	/* First, so that a failover cannot bring back what this change has revoked. */

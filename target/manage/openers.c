@@ -118,6 +118,13 @@ static int state_dir_open(char *err, size_t errlen)
 	return r;
 }
 
+void openers_open_state_dir(void)
+{
+	char unused[256]; /* the first LU reports a failure */
+
+	(void)state_dir_open(unused, sizeof(unused));
+}
+
 /* ---- jobs; with the lock --------------------------------------------------------------------- */
 
 /* NULL: out of memory. */

@@ -27,6 +27,8 @@ void openers_init(void);
 void openers_favor_witnesses(bool on);
 /* Starts to open LUs. Main thread, reactors started. 0 or -errno. */
 int openers_start(void);
+/* Opens the journals in state_dir, which otherwise the first LU does. Blocks; with apply_lock(). */
+void openers_open_state_dir(void);
 /* Opens another LU. Any thread but a reactor's. */
 void openers_add(struct lu *lu);
 /*

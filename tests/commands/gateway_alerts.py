@@ -81,8 +81,12 @@ class Alerts(Mocks, ClusterTest):
         soon(lambda: self.mails("New", "CRITICAL: this gateway takes no part"))
         self.assertEqual(self.first.json("notify", "test")["sent"], ["mail"])
         self.assertEqual(self.first.luns(), {})
+        soon(lambda: self.mails("Incidents", "crashed") and "takes no part" in self.first.text("history"))
         self.first.fault("down").unlink()
-        self.pass_time_until(lambda: self.mails("Incidents", "crashed"))
+        self.pass_time_until(lambda: "disk" in self.first.luns() and self.first.status()["state"] == "joined")
+        self.first.text("lun", "set", "disk", "iops=100")
+        soon(lambda: "gw1  lun disk: change" in self.first.text("history"))
+        self.assertNotIn(": add", self.first.text("history").partition("crashed")[2])
 
 
 if __name__ == "__main__":

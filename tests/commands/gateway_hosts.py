@@ -84,7 +84,7 @@ class Sessions(ClusterTest):
         self.tick()
         soon(lambda: places() == {"disk": "gw1", "one": "gw2", "two": "gw2"})
         soon(lambda: self.initiators.tell("register", second, 0, 1) == "status 00")
-        soon(lambda: self.owners() == {"gw2"})
+        soon(lambda: self.owners() == {"gw2"} and "disk is offered to gateway gw2: a host" in self.owner.text("history"))
 
     def test_sessions_are_known_after_a_handover(self) -> None:
         self.login("a", self.owner)

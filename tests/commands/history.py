@@ -84,6 +84,16 @@ class History(TwoNetworks, CommandTest):
         self.assertRegex(self.text("history"), "(?s) start .* config +lun disk: .* upgrade .* stop .* start .* end +disk: ")
         self.assertEqual(self.text("history", "--since", "2099-01-01 00:00"), "no events\n")
 
+    def test_changes_name_their_host_or_job(self):
+        self.text("host", "add", "c", f"initiators={IQN}:c")
+        self.text("host", "set", "c", "iops=100")
+        self.text("host", "remove", "c")
+        (self.dir / "backups").mkdir()
+        self.text("backup", "add", "nightly", "luns=disk", f"to={self.dir}/backups")
+        soon(lambda: "backup" in self.events("config"))
+        self.assertEqual(re.findall("config +((?:host|backup|setting) .*)", self.text("history")),
+                         ["host c: add", 'host c: change ["iops"]', "host c: remove", "backup nightly: add"])
+
     def test_failed_job(self):
         self.text("lun", "set", "disk", "snapshots.reserve=0", "snapshots.before=false")
         self.holdfast("snapshot", "create", "disk", "monday")
@@ -179,8 +189,8 @@ class History(TwoNetworks, CommandTest):
                 soon(self.injector.hit)
                 soon(lambda: call not in ("pwrite", "fdatasync") or "records are lost" in self.daemon.text().rpartition("state=stopped")[2])
                 self.text("host", "add", f"h{number}", f"initiators={IQN}:h{number}")
-                soon(lambda n=number: self.events("config").count("setting") > n)
-                self.assertEqual((self.events("config"), self.events("incident")), (["lun"] + ["setting"] * (number + 1), []))
+                soon(lambda n=number: self.events("config").count("host") > n)
+                self.assertEqual((self.events("config"), self.events("incident")), (["lun"] + ["host"] * (number + 1), []))
 
     def test_torn_record(self):
         self.text("lun", "offline", "disk")
@@ -212,7 +222,7 @@ class History(TwoNetworks, CommandTest):
         for number in range(changes):
             self.config.write_text(text.replace("hosts:\n", f'hosts:\n  - {{name: c, initiators: ["{IQN}:c{number}"]}}\n'))
             self.request(cmd="reload")
-        soon(lambda: self.events("config").count("setting") == changes)
+        soon(lambda: self.events("config").count("host") == changes)
 
     def test_each_relapse_is_recorded(self):
         text = self.config.read_text()
