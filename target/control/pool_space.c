@@ -24,7 +24,8 @@
 enum {
 	FIRST_MS = 25000, /* the LUNs are opened first */
 	EVERY_MS = 300000,
-	STALLED_MS = 5000, /* in place of EVERY_MS */
+	STALLED_MS = 5000,   /* in place of EVERY_MS */
+	DEGRADED_MS = 60000, /* likewise: all gateways must see the end within ALERT_CLEAR_S */
 	POLL_MS = 2000,
 	NO_POOL_MS = 30000,
 	TEXT_MAX = 512,
@@ -116,7 +117,7 @@ static void refresh(void *arg)
 		p->degraded = is_degraded(json_object_get(health, "checks"));
 	json_decref(health);
 	p->read_ms = monotonic_ms();
-	p->due_ms = p->read_ms + EVERY_MS;
+	p->due_ms = p->read_ms + (p->degraded ? DEGRADED_MS : EVERY_MS);
 	pthread_mutex_unlock(&lock);
 }
 

@@ -15,6 +15,7 @@
 #include "target/config/config_shared.h"
 #include "target/control/move_approval.h"
 #include "target/control/query.h"
+#include "target/health/short_names.h"
 #include "target/loop/visit.h"
 #include "target/manage/openers.h"
 
@@ -644,6 +645,7 @@ json_t *query_cluster_json(void)
 	struct listing l;
 	json_t *o = brief(&l, &s, json_array());
 
+	short_names_apply(daemon_cfg(), json_object_get(o, "warnings"));
 	json_object_set_new(o, "gateways", gateways_json(&l));
 	json_object_set_new(o, "luns", l.luns);
 	listing_free(&l);

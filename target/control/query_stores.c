@@ -112,8 +112,7 @@ static void add_ceph_warning(json_t *list, const struct query_lu *v, unsigned n)
 				  json_sprintf("the Ceph cluster of LUN %s reports degraded data "
 					       "redundancy",
 					       l->name),
-				  "advice",
-				  "see 'ceph health detail'; this is checked every 5 minutes"));
+				  "advice", "see 'ceph health detail'"));
 		return;
 	}
 }

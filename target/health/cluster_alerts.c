@@ -9,7 +9,8 @@
 bool cluster_alerts_shares(const char *id)
 {
 	static const char *const patterns[] = { "/cluster/*", "/hosts/*", "/open_targets/*",
-						"/troubles/*/offline" };
+						"/troubles/*/offline",
+						"/store_warnings//ceph_degraded" };
 
 	for (size_t i = 0; i < sizeof(patterns) / sizeof(patterns[0]); i++)
 		if (!fnmatch(patterns[i], id, 0))

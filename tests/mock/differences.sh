@@ -24,8 +24,8 @@ done
 
 ok "gateway 1 denies a host" edit 1 "s|, \"${IQN}:c\"||"
 ok "and gets another secret, and a limit" edit 1 "s/${secret}/fedcba9876543210/; s/size: 1M/&, iops: 100/"
-ok "the ACL is critical there" ticks_until warns 1 critical "gateway gw2 has another ACL.*target ${T} differs in initiators"
-ok "and on the other one" ticks_until warns 2 critical "gateway gw1 has another ACL.*target ${T} differs in initiators"
+ok "the ACL is critical there" ticks_until warns 1 critical "gateway gw2 has another ACL.*target ${T##*:} differs in initiators"
+ok "and on the other one" ticks_until warns 2 critical "gateway gw1 has another ACL.*target ${T##*:} differs in initiators"
 ok "the rest is a warning" ticks_until warns 2 warning "gateway gw1 .*host a differs in auth; LUN data differs in iops"
 on 2 status --check
 ok "the status is critical" test "${rc}" = 2

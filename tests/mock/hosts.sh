@@ -50,7 +50,7 @@ ok "the owner records its number" soon table_has 0
 rounds 2 2
 ok "the same number draws no warning" agrees 2
 ok "gateway 2 gets another number" edit 2 's/lun: 0/lun: 7/'
-ok "and warns" soon warns 2 "give 1 disk different LUN numbers, namely ${T}/data: it is LUN 7 here, but LUN 0 on gateway gw1"
+ok "and warns" soon warns 2 "give 1 disk different LUN numbers, namely ${T##*:}/data: it is LUN 7 here, but LUN 0 on gateway gw1"
 on 2 status
 ok "also in its status" shows 'WARNING: .*LUN 7 here'
 ok "it still stands by" soon lun_is 2 elsewhere
@@ -78,7 +78,7 @@ ok "and agrees" soon agrees 2
 offloads() { on "$1" --json lun list && json ".luns[0].copy.enabled == $2"; } # N BOOLEAN
 ok "the standby switches copy offload off" edit 2 's/lun: 0, name: data,/& copy_offload: off,/'
 ok "which applies there" soon offloads 2 false
-ok "it warns" soon warns 2 "copy_offload of 1 LUN, namely ${T}/data: it is off here, but on on gateway gw1"
+ok "it warns" soon warns 2 "copy_offload of 1 LUN, namely ${T##*:}/data: it is off here, but on on gateway gw1"
 ok "and still stands by" lun_is 2 elsewhere
 ok "the owner switches it off" edit 1 's/lun: 0, name: data,/& copy_offload: off,/'
 ok "the warning ends" soon cluster_is 2 'all(.warnings[]; .text | test("copy_offload") | not)'

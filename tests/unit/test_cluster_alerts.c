@@ -117,6 +117,22 @@ static void test_stored_note(void)
 	CU_ASSERT(!a.sent && json_object_get(a.alerts.delivered, ID));
 }
 
-UNIT_MAIN("cluster_alerts", UNIT(test_one_message_for_each_change),
+static void test_only_ceph_is_a_common_store(void)
+{
+	json_t *status = json_pack("{s:s, s:i, s:[{s:s}, {s:s, s:s}]}", "state", "ready",
+				   "sessions_max", 9, "store_warnings", "kind", "ceph_degraded",
+				   "kind", "raid_degraded", "subject", "md0");
+	json_t *problems = health_problems(status);
+
+	for (size_t i = 0; i < 2; i++)
+		CU_ASSERT_EQUAL(cluster_alerts_shares(alerts_id(
+					json_get_text(json_array_get(problems, i), "key"))),
+				i == 0);
+	json_decref(problems);
+	json_decref(status);
+}
+
+UNIT_MAIN("cluster_alerts", UNIT(test_only_ceph_is_a_common_store),
+	  UNIT(test_one_message_for_each_change),
 	  UNIT(test_short_problem_that_only_the_second_sees), UNIT(test_false_ends),
 	  UNIT(test_stored_note))
