@@ -61,7 +61,7 @@ class Sessions(ClusterTest):
         self.assertEqual(self.owners(), {"gw2"})
 
     def test_luns_follow_a_host_that_loses_their_owner(self) -> None:
-        """`disk` stays while only the path of b to gw1 is registered."""
+        """`disk` stays while only the path of b to gw1 is registered, and `held` because a move would end its RESERVE(6)."""
         def places() -> dict[str, str]:
             return {lun["name"]: lun["served"] and lun["gateway"] for lun in self.owner.status()["luns"]}
         self.owner.text("config", "set", "limits.nop_interval=1", "limits.nop_timeout=3600")
@@ -70,11 +70,13 @@ class Sessions(ClusterTest):
         self.await_hosts(1, 0)
         for name in "one", "two":
             self.add_lun(self.owner, name, "snapshots.group=g", "snapshots.every=52w")
-        soon(lambda: list(places().values()) == ["gw1"] * 3)
+        self.add_lun(self.owner, "held")
+        soon(lambda: list(places().values()) == ["gw1"] * 4)
         self.login("a", self.standby)
         first, second = self.login("b", self.owner, self.standby)
         soon(lambda: self.initiators.tell("register", first, 0, 1) == "status 00")
         self.assertEqual(self.initiators.tell("reserve", first, 0, 1, 5), "status 00")
+        soon(lambda: self.initiators.tell("reserve6", first, 3) == "status 00")
         self.await_hosts(2, 2)
         self.initiators.tell("drop", lost)
         self.await_hosts(1, 2)
@@ -82,9 +84,10 @@ class Sessions(ClusterTest):
             self.tick()
         self.assertEqual(self.owners(), {"gw1"})
         self.tick()
-        soon(lambda: places() == {"disk": "gw1", "one": "gw2", "two": "gw2"})
+        soon(lambda: places().items() >= {"disk": "gw1", "one": "gw2", "two": "gw2"}.items())
         soon(lambda: self.initiators.tell("register", second, 0, 1) == "status 00")
-        soon(lambda: self.owners() == {"gw2"} and "disk is offered to gateway gw2: a host" in self.owner.text("history"))
+        soon(lambda: places()["disk"] == "gw2" and "disk is offered to gateway gw2: a host" in self.owner.text("history"))
+        self.assertEqual(places()["held"], "gw1")
 
     def test_sessions_are_known_after_a_handover(self) -> None:
         self.login("a", self.owner)

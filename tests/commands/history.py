@@ -8,6 +8,7 @@ import subprocess
 import nexus
 from command import HANG_S, IQN, CommandTest, main, soon
 from injector import FAIL, HOLD, Injector
+from notifications import Mocks, Webhook
 from redundancy_fixture import Host, TwoNetworks
 from service import STORED
 
@@ -153,6 +154,30 @@ class History(TwoNetworks, CommandTest):
         self.assertIn("  b took this disk from a at ", self.text("witness", "explain"))
         soon(lambda: ": b owns the disk now" in self.text("witness", "log"))
 
+    def test_takeover_after_a_logout(self):
+        a, b = self.host("a"), self.host("b")
+        self.does(a, 1, "register", "0xa")
+        self.does(a, 1, "reserve", "0xa", 5)
+        a.log_out()
+        soon(lambda: self.text("witness", "log").count("logged out") == 2)
+        self.does(b, 1, "register", "0xb")
+        self.does(b, 1, "preempt", "0xb", "0xa")
+        self.does(b, 1, "clear", "0xb")
+        soon(lambda: self.events("witness").count("owner") == 3)
+        self.assertEqual(self.events("incident"), [])
+
+    def test_no_pause_after_a_crash(self):
+        """With the real delays. The second heartbeat marks the end of the daemon's first minute, and the sleep lets it win a tie."""
+        hook = Mocks.serve(self, Webhook, status=200)
+        self.stored("events.0", '"start"')
+        self.daemon.kill()
+        text = self.config.read_text().replace("type: witness", "type: witness, online: false").replace("notify: ", "notify: sleep 2; ")
+        self.config.write_text(text + f'notifications: {{heartbeat: "http://{hook.at}/"}}\n')
+        super().make_daemon()
+        self.start_daemon()
+        soon(lambda: self.sent("took it offline"))
+        self.assertEqual(len(hook.received), 1)
+
     def alert_despite(self, fault):
         self.stored("events.0", '"start"')
         self.injector.arm(fault, 1, "pwrite events.")
@@ -255,6 +280,13 @@ class History(TwoNetworks, CommandTest):
         history = self.text("history", "--since", "2020-01-01 00:00")
         self.assertRegex(history, "(?s) worse .* better .* begin +disk: the administrator took it offline")
         self.assertEqual(history.count("daemon crashed"), 3)
+        # The next crash waits for an hour after that message.
+        soon(lambda: '"count":2' in (self.dir / "state/events.0").read_text())
+        self.crash()
+        soon(lambda: self.text("history", "--since", "2020-01-01 00:00").count("daemon crashed") == 4)
+        self.cut(self.host(), 1, 2)
+        soon(self.sent_outage)
+        self.assertEqual(self.sent("daemon crashed"), 1)
 
 
 if __name__ == "__main__":

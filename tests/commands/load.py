@@ -124,6 +124,19 @@ class Load(Tables, CommandTest):
         self.await_stored(2)
         self.assertEqual(self.daemon.text().count("event=load_history"), 1)
 
+    def test_no_write_to_a_state_dir_in_trouble(self):
+        def await_saves():
+            for _ in range(12):
+                self.await_samples()
+        soon(self.file.exists)
+        self.file.parent.rename(self.dir / "moved")
+        self.file.parent.mkdir(0o700, exist_ok=True)
+        soon(lambda: "event=state_dir_" in self.daemon.text())
+        await_saves()
+        self.file.unlink(missing_ok=True)
+        await_saves()
+        self.assertFalse(self.file.exists())
+
     def test_file_is_damaged(self):
         self.work_despite(lambda path: path.write_bytes(random.Random(1).randbytes(3000001)))
         self.await_stored(2)

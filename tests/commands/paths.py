@@ -193,8 +193,8 @@ class Paths(TwoNetworks, CommandTest):
         for _ in range(3):
             vanish(inquiry, self.a)
         vanish(report_luns, b)
-        vanish("00" * 6, b)
-        soon(incidents)
+        vanish("12010000ff00", b)  # as Linux after a reconnection
+        soon(lambda: self.text("history").count("had no path") == 5)
         self.assertEqual(incidents(), [("host_outage", "b")])
         vanish(report_luns, self.a, b)
         soon(lambda: sorted(incidents()) == [("host_outage", name) for name in "abb"])

@@ -226,6 +226,14 @@ class Problems(CommandTest):
         self.agree("warning", "lun_offline", "lun_offline")
         soon(lambda: "offline" not in (self.dir / "state/acknowledged.json").read_text())
 
+    def test_acknowledgement_from_a_gateway_that_saw_less(self):
+        self.text("lun", "offline", "--force", "disk")
+        self.agree("warning", "lun_offline")
+        degree = self.problems()[0]["degree"]
+        for seen, count in (degree - 1, 0), (degree, 1):
+            result = self.request(cmd="problem ack", kind="lun_offline", seen={"/troubles/disk/offline": {"level": 1, "degree": seen}})
+            self.assertEqual(len(result["problems"]), count)
+
     def test_acknowledgement_by_host_name(self):
         self.text("secret", "set", "a", "--generate", "--user", "a")
         self.hosts().tell("login", TARGET, f"{IQN}:a")
