@@ -272,7 +272,9 @@ class Wording(Mocks, TwoNetworks, CommandTest):
         soon(lambda: self.request(cmd="status")["sessions"] == 1)
         host.unplugged.clear()
         host.connect(self)
-        soon(lambda: self.mails("Incidents", ": b had no path to kvm") and " b had no path to kvm" in self.text("history"))
+        host.writes()
+        soon(lambda: self.mails("Incidents", ": b had no path to kvm") or self.mails("Worse", ": b has lost all"))  # after a stall
+        soon(lambda: " b had no path to kvm" in self.text("history"))
         self.assertIn("WARNING: a has one path left to kvm", self.text("lun", "list"))
         self.assertNotIn("iqn.", str([self.mails("", ""), self.hook.received, self.text("history")]))
 
