@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/health.h"
 #include "target/control/control_job.h"
 #include "target/health/short_names.h"
 #include "target/observe/history.h"
@@ -191,6 +192,20 @@ static json_t *warning_json(const char *name, json_t *text, const char *advice)
 	return json_pack("{s:s, s:o, s:s?}", "name", name, "text", text, "advice", advice);
 }
 
+/* So that an acknowledgement ends when the fuller file system fills up further. */
+static unsigned space_degree(const struct witness *w)
+{
+	unsigned worst = 0;
+
+	for (unsigned i = 0; i < WITNESS_SPACES; i++) {
+		const unsigned degree = health_space_degree(w->space[i].free, w->space[i].size);
+
+		if (w->space[i].known && degree > worst)
+			worst = degree;
+	}
+	return worst;
+}
+
 static json_t *warnings_json(const struct take *t)
 {
 	const struct witness_view *v = t->view;
@@ -220,6 +235,8 @@ static json_t *warnings_json(const struct take *t)
 		json_array_append_new(a, warning_json(witness_warning_name(i), json_text(text),
 						      witness_warning_advice(which)));
 	}
+	if (mask & 1U << WITNESS_FULL)
+		json_put_int(json_find_named(a, "nearly_full"), "degree", space_degree(&v->w));
 	return short_names_apply(daemon_cfg(), a);
 }
 

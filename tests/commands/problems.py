@@ -119,6 +119,11 @@ class Problems(CommandTest):
         self.agree("ok", "(lun_nearly_full)")
         (small / "second").write_bytes(bytes(1700 << 10))
         self.agree("warning", "lun_nearly_full")
+        (small / "second").unlink()
+        (small / "quorum.img").write_bytes(bytes(1 << 20))
+        (small / "second").write_bytes(bytes(760 << 10))
+        self.text("lun", "add", "kvm", "quorum", f"path={small}/quorum.img", "size=1M", "type=witness")
+        self.assertEqual(self.problem("witness_nearly_full")["degree"], 4)  # less than 1 %
 
     def write_sysfs(self, name, text):
         path = (self.dir / "sys" / name).resolve()
