@@ -85,6 +85,7 @@ class Calls(ApiTest):
             called.add(name)
             return self.gives(expected, self.standby_of(of), name, body, **{"disk": "vm", **parameters})
         self.assertFalse(standby(200, "getStatus", of="disk")["gateways"])
+        self.assertIn("step_s", standby(200, "getLoad", of="disk"))
         disk = standby(201, "createDisk", {"size": M}, of="disk")
         self.assertEqual(disk["state"], "ready")
         self.assertEqual(sorted(disk["portals"]), [f"{gateway.address}:{ISCSI_PORT}" for gateway in self.gateways])
