@@ -246,7 +246,7 @@ class Tasks(ServerTest):
 
     def test_mail(self):
         ui, server = self.ui, socketserver.TCPServer(("127.0.0.1", 0), Smtp)
-        vars(server).update(tls=None, commands=[], received=[])
+        vars(server).update(tls=None, commands=[], mechanisms="PLAIN", received=[])
         threading.Thread(target=server.serve_forever, daemon=True).start()
         ui.click("Alerts")
         ui.sees("Nobody gets mail")
