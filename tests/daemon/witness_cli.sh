@@ -229,7 +229,8 @@ ok "and nothing happened" json '[.luns[0].entries[-3:][].kind] | all(. == "start
 # ---- closed and opened again while its owner is logged in ------------------------------------------
 hosts_stop # its sessions ended with the daemon
 hosts_start
-ok "the owner logs in" told "open 1" open $IQN:quorum $IQN:n3 1
+# On both of its paths: a missing one is a warning 10 s after the start.
+ok "the owner logs in" told "open 2" open $IQN:quorum $IQN:n3 2
 hf lun offline quorum
 ok "the disk is offline" soon asks '.luns[0].state == "offline"' witness show
 hf lun online quorum
