@@ -197,6 +197,7 @@ class Alerts(Mocks):
         self.assertEqual([line for line in self.alerts("") if not re.search(f"took it offline|{STALLS}", line)], [])
         for server in self.members():
             self.assertEqual(self.history(server, "", "incident"), [])
+            self.await_recorded(server)  # no path counts as lost
 
 
 class Server(Alerts, TwoNetworks, deployment_fixture.Server):
@@ -213,6 +214,12 @@ class Gateways(Alerts, deployment_fixture.Gateways):
 
     def members(self):
         return self.gateways
+
+    def setUp(self):
+        # A report of sessions takes real time to the other gateway, which can be longer than the short grace periods.
+        if self.id().endswith("planned_work_sends_nothing"):
+            self.addCleanup(os.environ.update, HOLDFAST_PATHS_FAST=os.environ.pop("HOLDFAST_PATHS_FAST"))
+        super().setUp()
 
 
 main()
