@@ -68,12 +68,43 @@ result() {
 	exit
 }
 
-# local_lib.sh replaces start and finish.
-hf() { timeout 90 "$D/holdfast" --socket "$S" "$@" > "$out" 2> "$err"; rc=$?; }
+# If a thread is slow, an upgrade continues in a new process. That is a child of this shell too, but `wait` does not know it.
+# follow_process VARIABLE LOG: unless it is empty, it gets the pid of the newest daemon that writes this log.
+follow_process() {
+	local children child program
+	[ -n "${!1}" ] || return 0
+	read -ra children < "/proc/$$/task/$$/children"
+	for child in "${children[@]}"; do
+		[ "/proc/$child/fd/2" -ef "$2" ] || continue
+		read -rd '' program 2> /dev/null < "/proc/$child/cmdline"
+		[[ ${program:-} != */holdfastd* ]] || printf -v "$1" %s "$child"
+	done
+}
+# hf calls it; a test must do so after an upgrade that it has started otherwise. mock/lib.sh replaces it.
+follow_upgrade() { follow_process daemon "$D/log"; }
+is_reaped() { ! grep -qsx "PPid:.$$" "/proc/$1/status"; }
+# reap PID LOG: as `wait`. For such a new process, the log tells whether it has stopped well.
+reap() {
+	local status
+	wait "$1" 2> /dev/null
+	status=$?
+	[ $status = 127 ] || return $status
+	soon is_reaped "$1" && grep -qE 'event=stopped .*(failed_flushes|unfinished)=0' "$2" && ! grep -q Sanitizer "$2"
+}
+
+hf() {
+	timeout 90 "$D/holdfast" --socket "$S" "$@" > "$out" 2> "$err"
+	rc=$?
+	[[ " $* " != *' upgrade '* ]] || follow_upgrade
+}
 # Checks the exit status and standard error.
 says() { [ "$rc" = "$1" ] && grep -qF -- "$2" "$err"; }
 shows() { [ "$rc" = 0 ] && grep -qE -- "$1" "$out"; }
 json() { [ "$rc" = 0 ] && jq_true "$1" < "$out"; }
+# The daemon writes its configuration copy in the background, to state_dir and beside the data. Wait for it before such a file system
+# is filled or frozen. The status knows of a reload at once, but of other changes, such as a registration, only within a second.
+copy_is_current() { hf --json status && json .config_copy.current; }
+copy_has() { jq_true "$2" "$1/.holdfast-config.json" 2> /dev/null && copy_is_current; } # STATE_DIR FILTER
 # request JSON: $out gets the answer of the control socket.
 request() {
 	python3 -c 'import socket, sys
@@ -112,6 +143,7 @@ targets:
       - {lun: 0, name: many, backend: memory, size: 16M}
 END
 }
+# local_lib.sh replaces start and finish.
 start() { start_daemon "$@"; }
 start_daemon() { # CONFIG [OPTION...]: starts the daemon, or $holdfastd; its log is $D/log
 	rm -f "$D/log" # the old log also contains the line "ready"
@@ -124,7 +156,7 @@ ready_or_ended() { grep -qs state=ready "$D/log" || ! kill -0 $daemon 2> /dev/nu
 finish() { # SIGNAL: ends the daemon; returns its exit status
 	local status
 	kill "-$1" "$daemon"
-	wait "$daemon" 2> /dev/null
+	reap "$daemon" "$D/log"
 	status=$?
 	daemon=
 	return $status

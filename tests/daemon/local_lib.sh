@@ -32,21 +32,21 @@ start() {
 }
 all_tried() {
 	hf --json lun list
-	json 'all(.luns[]; .state != "no_answer" and (.state != "waiting_for_lock" or .why != null))'
+	json 'all(.luns[]; .state != "opening" and .state != "no_answer" and (.state != "waiting_for_lock" or .why != null))'
 }
 
 # Also sets exit_status.
 finish() {
 	kill "-$1" "$daemon"
 	await_end "$daemon" 2> /dev/null || kill -9 "$daemon"
-	wait "$daemon" 2> /dev/null
+	reap "$daemon" "$D/log"
 	exit_status=$?
 	daemon=
 	stopped_well "$exit_status" "$D/log"
 }
 
-# upgrade [OPTION...]: hands over to the installed program; $out gets the result as JSON. If a disk hangs, $daemon becomes a new process,
-# which the shell did not start: `finish` cannot learn its exit status then.
+# upgrade [OPTION...]: hands over to the installed program; $out gets the result as JSON.
+# Unlike hf, it also follows a daemon that is no child of this shell.
 upgrade() {
 	hf --json upgrade "$@"
 	[ "$rc" = 0 ] && daemon=$(jq ".pid // $daemon" < "$out")

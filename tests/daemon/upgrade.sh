@@ -81,7 +81,7 @@ begin_upgrade() {
 hold_at() {
 	: > "$D/steps/$1"
 	begin_upgrade
-	soon test -e "$D/steps/held"
+	soon test -e "$D/steps/held" && follow_upgrade
 }
 # release: lets it go on, and sets rc, $out and $err as hf does.
 release() {
@@ -89,31 +89,32 @@ release() {
 	wait "$client"
 	rc=$?
 	cp "$D/client.out" "$out" && cp "$D/client.err" "$err"
+	# The new process may have ended already.
+	[[ ! $(< "$out") =~ process\ ([0-9]+) ]] || daemon=${BASH_REMATCH[1]}
 }
 succeeds() { release && shows 'sessions: 1 handed over, 0 logged out'; }
 
 programs() {
-	local pid fds fd unused=()
+	local fds fd unused=()
 	# The daemon inherits them, so that its own have high numbers.
 	for _ in {1..100}; do exec {fd}< /dev/null && unused+=("$fd"); done
 	begin
 	for fd in "${unused[@]}"; do exec {fd}<&-; done
-	pid=$daemon
 	hf upgrade --dry-run
 	ok "a dry run names both versions" shows "^would upgrade from [0-9.]+ to [0-9.]+ \($holdfastd\)$"
 	ok "and executes nothing" test "$(count event=reactors_start)" = 1
 
 	cp "$real" "$D/bin/new" && mv "$D/bin/new" "$holdfastd"
 	ok "an upgrade keeps the session" upgraded
-	ok "and the process" json ".pid == $pid and .program == \"$holdfastd\" and .old_version == .new_version and .pause_us > 0"
-	ok "which runs the new file" test "/proc/$pid/exe" -ef "$holdfastd"
-	ok "under its name" test "$(< "/proc/$pid/comm")" = holdfastd
+	ok "and names the process" json ".pid == $daemon and .program == \"$holdfastd\" and .old_version == .new_version and .pause_us > 0"
+	ok "which runs the new file" test "/proc/$daemon/exe" -ef "$holdfastd"
+	ok "under its name" test "$(< "/proc/$daemon/comm")" = holdfastd
 	ok "the old program's last line is in the log" logs "event=upgrade program="
 	ok "and the new one's report" logs "event=upgraded .* handed_over=1 logged_out=0"
 	fds=$(descriptors)
 	install_real
 	ok "the next upgrade uses the same path" upgraded
-	ok "and follows a symbolic link" test "/proc/$pid/exe" -ef "$real"
+	ok "and follows a symbolic link" test "/proc/$daemon/exe" -ef "$real"
 	ok "no descriptor is left over" soon has_descriptors "$fds"
 
 	rm "$holdfastd"
@@ -148,6 +149,7 @@ programs() {
 	ok "after all that, an upgrade works" upgraded
 	"$D/holdfast" --socket "$S" upgrade > /dev/full
 	ok "the exit status is that of the upgrade, even without output" test $? = 0
+	follow_upgrade
 	ok "and still no descriptor is left over" soon has_descriptors "$fds"
 	prlimit --pid "$daemon" --nofile=$((fds + 20))
 	ok "a check near the limit of descriptors" upgrade --dry-run
@@ -229,6 +231,7 @@ shown() {
 	set_up told 'status 00' write 0 0 512
 	set_up told 'status 00' sync 0 0
 	hf snapshot create spare one
+	set_up soon copy_has "$D/state" 'any(.luns[]; .preempted | length > 0)'
 	ok "the page shows a fenced host" soon outputs_have "preempted.0.initiator=$IQN:rival"
 	set_up rising earlier
 	set_up upgrade
@@ -296,7 +299,7 @@ edits() {
 	mv "$D/state" "$D/moved" && mkdir "$D/state"
 	set_up upgrade
 	ok "the warning about a hidden state_dir stays" soon status_has '.state_dir.state == "hidden"'
-	rm -r "$D/state" && mv "$D/moved" "$D/state"
+	mv "$D/state" "$D/hiding" && mv "$D/moved" "$D/state"
 
 	sed -i 's/^reactors: 1/reactors: 60/' "$file"
 	prlimit --pid "$daemon" --nofile=80
@@ -307,7 +310,7 @@ edits() {
 
 locked() { [ -e "$1" ] && ! flock -n 0 < "$1"; }
 nothing_is_free() { locked "$S.lock" && locked "$D/state/sessions.lock" && locked "$D/csv.img" && [ -S "$S" ]; }
-ended_cleanly() { await_end "$daemon" 2> /dev/null && { wait "$daemon"; stopped_well $? "$D/log"; } && daemon='' && [ ! -e "$S" ]; }
+ended_cleanly() { await_end "$daemon" 2> /dev/null && { reap "$daemon" "$D/log"; stopped_well $? "$D/log"; } && daemon='' && [ ! -e "$S" ]; }
 append_target() { echo "  - {name: '$IQN:$1', luns: [{lun: 0, name: $1, backend: memory, size: 1M}]}" >> "$file"; }
 gone() { ! kill -0 "$1" 2> /dev/null; }
 install_hanging() { install_script "echo \$\$ >$D/child; exec sleep 3600"; }
@@ -500,6 +503,7 @@ hung_disk() {
 	set_up soon all_tried
 	set_up log_in
 	tell open "$IQN:other" "$IQN:unlucky" 1 && tell ready 1 0
+	set_up soon copy_has "$D/state" 'any(.luns[]; .name == "hung" and .mount)'
 	freeze
 	tell fill 1 0 0 512 9 '&'
 	set_up soon in_backend
@@ -539,7 +543,6 @@ hung_thread() {
 	kill -HUP "$daemon"
 	append_target third
 	ok "an upgrade beside a thread that hangs" succeeds
-	daemon=$(sed -n 's/.* process \([0-9]*\))$/\1/p' "$out")
 	ok "gives a new process, whose end the service manager would see" grep -qx "PPid:.$$" "/proc/$daemon/status"
 	thaw
 	wait "$old"

@@ -17,6 +17,8 @@
 count=$2 holdfastd=${HOLDFASTD:-} port=${ports[0]}
 url=iscsi://127.0.0.1:$port/$IQN:holder/0
 declare -A hosts=()
+# AddressSanitizer keeps freed memory resident, and a start frees more the longer the hosts have run.
+ASAN_OPTIONS+=:quarantine_size_mb=1
 trap 'kill -9 "${hosts[@]}" 2> /dev/null; cleanup' EXIT
 
 # An upgrade logs a session out if its disk stalls for a second, which other tests can cause. The scenario `upgrade` has a real disk.
@@ -121,7 +123,9 @@ upgrades() {
 		((i % 10)) || all_go_on || return
 	done
 }
-all_logged() { [ "$(grep -c "event=upgraded .* pid=$daemon handed_over=19 logged_out=0 " "$D/log")" = "$count" ]; }
+all_logged() { [ "$(grep -c "event=upgraded .* handed_over=19 logged_out=0 " "$D/log")" = "$count" ]; }
+# A slow thread leads to a new process.
+pid_was_kept() { [ -n "$(grep -o 'event=upgraded .* pid=[0-9]*' "$D/log" | uniq -d)" ]; }
 restart() { finish TERM && start "$D/conf.yaml"; }
 
 set_up start "$D/conf.yaml"
@@ -129,7 +133,8 @@ set_up start "$D/conf.yaml"
 for name in holder load hammer; do
 	set_up "$B/tests/cluster/stamp-iscsi" stay "${url/%holder*/$name/0}" "$D/$name.ledger" volatile,flush,fua 4 0
 done
-before=$(usage_sample "$daemon" upgrade)
+before=$(usage_sample daemon upgrade)
+follow_upgrade
 host_start holder "$B/tests/cluster/stamp-iscsi" hold "$url" "$D/holder.ledger" volatile,flush,fua 4 3600
 host_start load "$B/tests/bench/hf-bench" -p "$port" -t "$IQN:load" -l 0,1 -R 8M -n 2 -q 4 -b 512-1M --align 512 -r 50 -V \
 	--hdigest --ddigest --first 64K --burst 256K -w 0 -T 3600
@@ -147,7 +152,8 @@ if [ "$count" = restart ]; then
 	ok "the holder gets RESERVATION CONFLICT" grep -q 'status 0x18' "$D/holder.out"
 else
 	ok "$count upgrades, and all hosts go on" upgrades
-	[ "$failed" != 0 ] || ok "each one kept the pid and all sessions" soon all_logged
+	[ "$failed" != 0 ] || ok "each one kept all sessions" soon all_logged
+	ok "not each one needed a new process" pid_was_kept
 fi
 unnoticed "the TCP connections are the same" same_connections
 unnoticed "the witness has seen no login" no_new_logins
@@ -156,7 +162,8 @@ unnoticed "the load has seen no error" host_ends_well load
 unnoticed "no write of a fenced host was late" host_ends_well hammer
 unnoticed "each arbitration had the right winner" host_ends_well windows
 ok "the holder's data is on the disk" holder_data_stays
-after=$(usage_sample "$daemon" upgrade)
+after=$(usage_sample daemon upgrade)
+follow_upgrade
 ok "descriptors are flat" usage_flat descriptors "$before" "$after"
 ok "memory is flat" usage_flat memory "$before" "$after"
 ok "the witness keeps its story without a replay of the journal" story_stays

@@ -263,6 +263,8 @@ end_daemon
 
 # ---- a plugin ------------------------------------------------------------------------------------
 plugin() { pgrep -f "holdfast-tcmu vm\$" -P "$daemon"; }
+# It is no child of a daemon that has continued in a new process.
+is_only_plugin() { grep -qs holdfast-tcmu "/proc/$1/cmdline" && ! plugin | grep -vx "$1"; }
 qemu-img create -q -f qcow2 -F raw -b "$D/there.img" "$D/vm.qcow2"
 serve "      - {lun: 0, name: vm, backend: tcmu, handler: qcow, config: $D/vm.qcow2}"
 set_up ready 0
@@ -270,7 +272,7 @@ tell fill 0 0 0 512 7
 pid=$(plugin)
 set_up covet "$D/vm.qcow2"
 ok "an upgrade with a plugin" upgrade
-ok "its process goes on" [ "$(plugin)" = "$pid" ]
+ok "its process goes on" is_only_plugin "$pid"
 ok "with its data" reads 0 0 0 07
 ok "and its lock" never_taken
 covet_end

@@ -36,6 +36,7 @@ set_up ready 0 1 2
 tell write 0 0 512
 tell write 0 2 512
 set_up upgrade	# so that the host's name is stored, and its writes are not flushed
+set_up soon copy_is_current
 cat /dev/zero > "$D/full/filler" 2> /dev/null
 set_up logs 'event=lun_space lun=thin'
 set_up soon told 6/38/07 ask 0 1 $TUR

@@ -88,6 +88,7 @@ set_up soon test -e "$D/steps/held"
 set_up cp "$(find "/proc/$daemon/fd" -lname '*holdfast-handover*')" "$D/record"
 rm "$D/steps/held"
 ok "the upgrade" wait "$client"
+follow_upgrade
 hosts_stop
 ok "the daemon stops" finish TERM
 

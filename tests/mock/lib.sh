@@ -11,6 +11,10 @@ mkdir "${C}"
 touch "${out}" "${err}"
 echo 1000000 > "${MOCK_CLOCK}"
 
+follow_upgrade() {
+	local n
+	for n in "${!gateways[@]}"; do follow_process "gateways[${n}]" "${D}/log.${n}"; done
+}
 gateways_kill() {
 	local pid
 	for pid in "${gateways[@]}" "${frozen}"; do
@@ -63,7 +67,7 @@ gateway_end() {
 	local pid=${gateways[$1]}
 	kill "-$2" "${pid}"
 	gateways[$1]=''
-	wait "${pid}" 2> /dev/null
+	reap "${pid}" "${D}/log.$1"
 }
 # gateway_freeze N: stops it, but not while it has the lock of the mock cluster. Its pid moves to $frozen, so tick() does not wait for it.
 gateway_freeze() {
@@ -81,7 +85,8 @@ on() { S=${D}/$1.sock hf "${@:2}"; return "${rc}"; } # N ARGUMENTS...
 lun_is() { on "$1" --json lun list && json ".luns[0].state == \"$2\""; }
 cluster_is() { on "$1" --json cluster status && json "$2"; }
 has_id() { grep -qs " id=$(printf %x "$(stat -c %i "${C}/image.$1")")\b" "${C}"/holdfast.hv@disk.*; } # IMAGE: the table has its id
-has_ended() { ! kill -0 "${gateways[$1]}" 2> /dev/null; }
+has_process() { kill -0 "${gateways[$1]}" 2> /dev/null; }
+has_ended() { ! has_process "$1" && follow_upgrade && ! has_process "$1"; }
 # awaits N COMMAND...: as soon(), but fails at once if gateway N has ended.
 awaits() {
 	soon either "$@" && ! has_ended "$1" && return

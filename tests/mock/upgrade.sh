@@ -17,9 +17,8 @@ nobody_fenced() { ! grep -qs '^\[' "${C}/blocklist"; }
 ownership() { cut -d ' ' -f 2-5 "${C}"/holdfast.hv@lun.*; } # epoch, owner, its id, and who is next
 owned_as() { [[ $(ownership) = "$1" ]]; }
 forwarded() { python3 tests/mock/forward.py "${C}" "${@:2}" > "${out}" 2> "${err}" && [[ $(< "${out}") = "$1" ]]; }
-# successor N: if the old process has forked and ended, the new one is gateway N from now on.
-successor() { on "$1" --json status && gateways[$1]=$(jq .pid "${out}"); }
-ends() { kill "${gateways[$1]}" && soon has_ended "$1" && gateways[$1]=''; } # N, which is no child
+upgrade_ends() { wait "${upgrade}" && follow_upgrade; }
+ends() { kill "${gateways[$1]}" && soon has_ended "$1" && gateways[$1]=''; } # N, with any status
 
 single_starts() {
 	gateway_start 1 single
@@ -56,7 +55,6 @@ upgrade_with_hung_write() {
 	tell write 0 0 512 '&'
 	awaits 1 called 1 start -gt "${starts}"
 	ok "a write that hangs does not prevent an upgrade" upgraded 1
-	successor 1
 	rm "${C}/1.conf.hang"
 	ok "the image is served again, without Ceph's time-out" awaits 1 lun_is 1 ready
 	ok "and the client with that write is fenced" grep -qF "${client}" "${C}/blocklist"
@@ -113,7 +111,7 @@ part_slow() {
 	upgrade=$!
 	ok "an image that the new program cannot open is reported" gateway_logs 1 'event=lun_failed.*does not answer'
 	ok "but not while the sessions wait for it" test $((${EPOCHREALTIME/[.,]/} - began)) -ge 4900000
-	ok "the upgrade ends without it" wait "${upgrade}"
+	ok "the upgrade ends without it" upgrade_ends
 	rm "${C}/1.conf.open"
 	ok "it is opened late" awaits 1 lun_is 1 ready
 	ok "without a unit attention" eval 'soon has_opened 0 && [[ -z ${answer} ]]'
@@ -135,7 +133,7 @@ part_renamed() {
 	ok "the new program starts" gateway_logs 1 event=reactors_start
 	sleep 0.5 # for it to get to the sessions
 	rm "${C}/1.conf.open"
-	ok "the upgrade ends" wait "${upgrade}"
+	ok "the upgrade ends" upgrade_ends
 	ok "a session keeps the LUN, unless it opens too late" eval 'answers "" 0 "${READY}" || ((SECONDS - began >= 5))'
 	hosts_stop
 	ok "the server stops" gateway_end 1 TERM
@@ -223,7 +221,7 @@ upgrade_without_ceph() {
 	ok "the other gateway takes over" ticks_until lun_is 2 ready
 	gateways[1]=${frozen} frozen=''
 	rm "${C}/1.conf.down"
-	ok "the upgrade ends" wait "${upgrade}"
+	ok "the upgrade ends" upgrade_ends
 	ok "and the gateway stands by" awaits 1 lun_is 1 elsewhere
 }
 

@@ -22,7 +22,7 @@ upgrade_damaged() {
 	python3 tests/daemon/upgrade_record.py "$(find "/proc/${gateways[1]}/fd" -lname '*holdfast-handover*')" "${seed}" "$@"
 	status=$?
 	rm "${UPGRADE_STEPS}/held"
-	wait "${client}" && [[ ${status} = 0 ]]
+	wait "${client}" && follow_upgrade && [[ ${status} = 0 ]]
 }
 # answered ARGUMENTS...: the daemon answers, if only with an error.
 answered() { hf --json "$@"; [[ ${rc} -le 1 ]]; }
@@ -111,6 +111,7 @@ for ((seed = ${3:?first seed}; seed <= ${4:?last seed} && !failed; seed++)); do
 	ok "seed ${seed}: the daemon still runs" kill -0 "${gateways[1]}"
 	gateways_kill
 	wait 2> /dev/null
+	soon is_reaped "${gateways[1]}"
 	gateways=('' '' '')
 	rm -rf "${C:?}"/* "${D}"/state.*
 done
