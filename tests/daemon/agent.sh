@@ -90,6 +90,16 @@ echo "$locker $(start_time "$locker")" > "$pid_file"
 ok "an I/O that has not ended fails the monitor" server monitor 1 "an I/O that it began has not"
 ok "and a start" server start 1 "of an earlier start has not ended"
 timeout_ms=3000 ok "and the stop" server stop 1 "this server must be fenced"
+python3 -c 'import fcntl, tempfile, time
+files = [tempfile.TemporaryFile() for _ in range(8)]
+for step in range(100000):
+    for file in files:
+        fcntl.flock(file, fcntl.LOCK_UN if step % 2 else fcntl.LOCK_EX)
+    time.sleep(0.0002)' &
+other_locks=$!
+stops_fail() { for _ in {1..30}; do timeout_ms=3000 server stop 1 "this server must be fenced" || return; done; }
+ok "also while other locks come and go" stops_fail
+kill $other_locks
 
 echo "$storm $(($(start_time "$storm") - 1))" > "$pid_file"
 ok "a later process with the daemon's ID is not the daemon" server monitor 7
@@ -105,6 +115,7 @@ echo unchanged 1<> "$D/m/state/server"
 monitors_pass() {
 	local out=$D/monitor.out err=$D/monitor.err
 	while server monitor 0; do
+		: > "$D/monitored"
 		[ ! -e "$D/enough" ] || return 0
 	done
 	cat "$err"
@@ -112,7 +123,13 @@ monitors_pass() {
 }
 monitors_pass &
 monitors=$!
-for _ in {1..30}; do set_up upgrade; done
+# A monitor can follow one new process, so none may span two upgrades.
+has_monitored() { [ -e "$D/monitored" ] || ! kill -0 $monitors 2> /dev/null; }
+for _ in {1..30}; do
+	set_up upgrade
+	rm -f "$D/monitored"
+	set_up soon has_monitored
+done
 touch "$D/enough"
 ok "no monitor fails during upgrades" wait $monitors
 ok "in which no host waits for a write to the volume" grep -qx unchanged "$D/m/state/server"
