@@ -115,9 +115,11 @@ static void finish(json_t *answer)
 /* Answers at once, because the check's thread may hang in a file system. */
 static void cancel(json_t *answer)
 {
+	const int fd = atomic_exchange(&client, -1); /* first, or the cancelled check answers */
+
 	cancelled = true;
 	unlock_config();
-	answer_client(atomic_exchange(&client, -1), answer);
+	answer_client(fd, answer);
 }
 
 /* text may have many lines. */
@@ -400,6 +402,7 @@ void upgrade_hand_over(void)
 	struct resume_report report = { 0 };
 	struct record_out out = { 0 };
 	unsigned hanging;
+	bool idle;
 	int record;
 
 	hanging = control_hand_over(CLIENTS_MS);
@@ -421,10 +424,11 @@ void upgrade_hand_over(void)
 	known_nexus_save(&out);
 	counters_save(&out);
 	resume_save_report(&out, &report, upgrade.edits, client);
-	if (!journals_wait(WORKS_MS))
-		wait_until(no_works, WORKS_MS);
+	idle = !journals_wait(WORKS_MS) && wait_until(no_works, WORKS_MS);
 	hanging += jobs_save(&out);
-	hanging += works_pending();
+	/* Work that a timer has started meanwhile, such as a journal's sync, does not hang yet. */
+	if (!idle || !wait_until(no_works, WORKS_MS))
+		hanging += works_pending();
 	/* Threads that poll files and file systems are not counted anywhere. */
 	hanging = hanging ?: !wait_until(blocked_threads_none, WORKS_MS);
 	if (hanging)
