@@ -131,13 +131,26 @@ static unsigned luns_number(json_t *luns)
 	return n;
 }
 
-static void counts_store(const json_t *luns, const struct host_counts *all)
+/* A LUN that a reload is only preparing was not counted, and keeps its estimate. */
+static void counts_store(const struct survey *v, const struct host_counts *all)
 {
+	json_t *luns = json_object();
+	char lun[SEAT_LUN_MAX + 1];
+
+	for (unsigned k = 0; v->cfg && k < v->cfg->ntargets; k++) {
+		const struct config_target *t = &v->cfg->targets[k];
+
+		for (unsigned i = 0; i < t->nluns; i++) {
+			(void)snprintf(lun, sizeof(lun), "%s/%s", t->name, t->luns[i].name);
+			json_object_set(luns, lun, json_object_get(v->luns, lun));
+		}
+	}
 	pthread_mutex_lock(&cluster_state.lock);
 	for (struct share *s = cluster_state.shares; s; s = s->next)
 		if (json_object_get(luns, s->lun))
 			s->hosts = all[json_get_int(luns, s->lun)];
 	pthread_mutex_unlock(&cluster_state.lock);
+	json_decref(luns);
 }
 
 void lun_hosts_update(bool sessions_changed)
@@ -164,7 +177,7 @@ void lun_hosts_update(bool sessions_changed)
 		survey_run(&v);
 		json_decref(deadlines);
 		deadlines = v.deadlines;
-		counts_store(v.luns, all);
+		counts_store(&v, all);
 	} else {
 		__atomic_store_n(&cluster_state.hosts_outdated, true, __ATOMIC_RELEASE);
 	}
