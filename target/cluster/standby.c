@@ -133,5 +133,8 @@ bool standby_stop(void)
 	/* ThreadSanitizer does not know pthread_clockjoin_np(). */
 	const struct timespec until = deadline_in(CLOCK_REALTIME, STOP_MS);
 
-	return !config_set(NULL) || !pthread_timedjoin_np(standby.thread, NULL, &until);
+	if (!config_set(NULL) || !pthread_timedjoin_np(standby.thread, NULL, &until))
+		return true;
+	pthread_detach(standby.thread);
+	return false;
 }

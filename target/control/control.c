@@ -39,6 +39,7 @@ enum {
 	REQUEST_MAX = 2 << 20,
 	REQUEST_MS = 10000,    /* for a request to arrive completely */
 	ANSWER_MS = 30000,     /* for the client to take an answer */
+	SAVE_MS = 1000,	       /* at a stop, for the load history and the notifiers */
 	REMOVE_MS = 1000,      /* for the socket to be removed */
 	ACCEPT_PAUSE_MS = 200, /* after accept(2) failed: out of descriptors */
 };
@@ -473,11 +474,12 @@ void control_stop(void)
 	__atomic_store_n(&control.stop, true, __ATOMIC_RELEASE);
 	control_wake();
 	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += REMOVE_MS / 1000;
+	until.tv_sec += (SAVE_MS + REMOVE_MS) / 1000;
 	while (sem_clockwait(&control.over, CLOCK_MONOTONIC, &until))
 		if (errno != EINTR) {
 			log_warn("event=control msg=\"the file system of the control socket does "
 				 "not answer, so the socket is not removed\"");
+			pthread_detach(control.thread);
 			return;
 		}
 	pthread_join(control.thread, NULL);
