@@ -10,6 +10,7 @@ import xml.etree.ElementTree as ET
 
 import standby
 import templates
+from plan import hint
 from replica import Replica
 from standby import ask, running_on, values
 from system import HOSTNAME, Failure, Refused, succeeds
@@ -66,7 +67,7 @@ class Cluster:
             self.cib = ET.fromstring(ask("cibadmin", "--query"))
             self.refresh_status()
         except (Failure, ET.ParseError):
-            raise Failure("Pacemaker does not answer on this server (see systemctl status pacemaker corosync)") from None
+            raise Failure("Pacemaker does not answer on this server" + hint(" (see systemctl status pacemaker corosync)")) from None
         self.target = standby.find_target(self.cib, socket) or ""
         group = self.cib.find(f"configuration/resources/group/primitive[@id='{self.target}']/..")
         self.servers = sorted(node.get("name", "") for node in self.status.iterfind("nodes/node"))
@@ -151,14 +152,21 @@ class Cluster:
     def is_idle(self, server: str) -> bool:
         return self.status.find(f"resources//resource/node[@name='{server}']") is None
 
+    def in_maintenance(self, server: str) -> bool:
+        """A server that runs corosync without Pacemaker is "pending", and crm_mon shows it in standby mode whatever is configured."""
+        if not self.node_is(server, "pending"):
+            return self.node_is(server, "standby")
+        mode = values(self.cib, f"configuration/nodes/node[@uname='{server}']/instance_attributes").get("standby", "")
+        return mode.lower() in ("on", "true", "yes", "y", "1")
+
     def state(self, server: str) -> str:
         if self.node_is(server, "unclean"):
             return "lost"
         if server == self.active:
             return "active"
-        if self.node_is(server, "standby"):
+        if self.in_maintenance(server):
             return "maintenance"
-        return "standby" if self.node_is(server, "online") else "offline"
+        return "standby" if self.node_is(server, "online") and not self.node_is(server, "pending") else "offline"
 
     def parameters(self, agent: str) -> list[dict[str, str]]:
         return [values(member) for member in self.members if member.get("type") == agent]
@@ -177,6 +185,11 @@ class Cluster:
     def is_pinned(self) -> bool:
         """Whether `crm_resource --move` has left its constraint."""
         return self.cib.find(f"configuration/constraints/rsc_location[@id='cli-prefer-{self.group}']") is not None
+
+    def is_switching(self) -> bool:
+        """Whether `pair switch`, whose constraint has a rule in place of a node, has begun and met no failure."""
+        pin = self.cib.find(f"configuration/constraints/rsc_location[@id='cli-prefer-{self.group}']")
+        return pin is not None and not pin.get("node") and self.node_is(self.peer, "online") and not self.failures()
 
     def failures(self) -> list[str]:
         return [f"{failure.get('op_key')} on {failure.get('node')}: {failure.get('exitreason') or failure.get('exitstatus')}"

@@ -11,11 +11,12 @@ import standby
 import system
 import templates
 from cluster import LEAD_CONFIRMED, START_QDEVICE, Cluster, read_reports
-from plan import WAIT_S, Plan, size_text, wait_until
+from plan import WAIT_S, Plan, hint, size_text, wait_until
 from settings import UsageError
 from system import HOSTNAME, Failure, Refused, run
 
 GROWTH_MIN = 1 << 20  # XFS leaves a smaller rest unused
+SEE_STATUS = hint(" (see 'holdfast pair status')")
 
 
 def check_server(cluster: Cluster, server: str) -> None:
@@ -74,14 +75,14 @@ def switch(cluster: Cluster, plan: Plan, server: str, leaving: bool = False) -> 
         unpin(cluster, plan)
         return
     if not cluster.active:
-        raise Refused("neither server is active (see 'holdfast pair status')")
+        raise Refused("neither server is active" + SEE_STATUS)
     if cluster.state(server) != "standby":
         raise Refused(f"{server} cannot take over: its state is '{cluster.state(server)}' (expected 'standby')")
     if cluster.replica and not (drbd := cluster.replica.state()).in_sync:
         if not drbd.connected or (drbd.disk if server == HOSTNAME else drbd.peer_disk) != "UpToDate":
-            raise Refused(f"{server} cannot take over: its replica is not in sync (see 'holdfast pair status')")
+            raise Refused(f"{server} cannot take over: its replica is not in sync" + SEE_STATUS)
     if not cluster.takeover.would_start_on(server):
-        raise Refused(f"Pacemaker would not start the service on {server} (see 'holdfast status --check' there)")
+        raise Refused(f"Pacemaker would not start the service on {server}" + hint(" (see 'holdfast status --check' there)"))
     if (report := cluster.reports.get(cluster.active)) and report.lead == LEAD_CONFIRMED:
         fewer = f"{server} has fewer paths to the hosts than {cluster.active}"
         if not leaving:
@@ -99,18 +100,22 @@ def set_maintenance(server: str, mode: str) -> None:
     run("crm_attribute", "--node", server, "--name", "standby", "--update", mode)
 
 
+def maintenance_end(server: str) -> str:
+    return hint(f"'holdfast pair maintenance off {server}'") or "the maintenance ends"
+
+
 def maintenance(cluster: Cluster, plan: Plan, mode: str, server: str = HOSTNAME) -> None:
     check_server(cluster, server)
     other = cluster.other(server)
     if mode == "off":
-        if cluster.node_is(server, "standby"):
+        if cluster.in_maintenance(server):
             plan.add(f"end the maintenance of {server}", lambda: set_maintenance(server, "off"))
             if cluster.replica:
                 plan.warnings.append("there is no failover until DRBD has copied the changes")
-        if cluster.node_is(other, "standby"):
-            plan.warnings.append(f"{other} stays in maintenance, so there is no failover until 'holdfast pair maintenance off {other}'")
+        if cluster.in_maintenance(other):
+            plan.warnings.append(f"{other} stays in maintenance, so there is no failover until {maintenance_end(other)}")
         return
-    if not cluster.node_is(server, "standby"):
+    if not cluster.in_maintenance(server):
         if cluster.active != other:
             switch(cluster, plan, other, leaving=True)
         elif cluster.replica and (drbd := cluster.replica.state()).connected:
@@ -118,7 +123,7 @@ def maintenance(cluster: Cluster, plan: Plan, mode: str, server: str = HOSTNAME)
                 raise Refused(f"{other} needs the disk of {server}, because its own is not up to date")
         if cluster.third_vote is False or other != HOSTNAME and other in cluster.reports and cluster.reports[other].third_vote is False:
             plan.confirm(f"the third vote does not answer, so {other} resets itself if {server} is turned off")
-        plan.warnings.append(f"there is no failover until 'holdfast pair maintenance off {server}'")
+        plan.warnings.append(f"there is no failover until {maintenance_end(server)}")
         plan.add(f"put {server} into maintenance", lambda: set_maintenance(server, "on"))
     if cluster.third_vote is not None:
         plan.warnings.append(f"while {server} is off, {other} resets itself if it loses the third vote: do not restart the third machine, "

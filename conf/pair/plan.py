@@ -17,6 +17,11 @@ def printable(text: str) -> str:
     return "".join(c if c.isprintable() else "?" for c in text)
 
 
+def hint(text: str) -> str:
+    """For advice that a front end replaces with its own pages and buttons: HOLDFAST_HINTS in holdfast(8)."""
+    return "" if os.environ.get("HOLDFAST_HINTS") == "0" else text
+
+
 def size_text(size: int) -> str:
     power = min(max(size.bit_length() - 1, 10) // 10, 4)
     return f"{size / 1024 ** power:.4g} {'KMGT'[power - 1]}iB"
@@ -78,10 +83,10 @@ class Plan:
         dry_run, formats = "dry-run" in options, options.get("json", [])
         missing = [option for option in self.needs if option not in options]
         if missing:
-            advice = "to go ahead, add " + " ".join(f"--{option}" for option in missing)
+            advice = hint("to go ahead, add " + " ".join(f"--{option}" for option in missing)).splitlines()
             if not dry_run:
-                raise NeedsForce("\n".join([*(risk for option in missing for risk in self.needs[option]), advice]))
-            self.warnings.append(advice)
+                raise NeedsForce("\n".join([*(risk for option in missing for risk in self.needs[option]), *advice]))
+            self.warnings += advice
         for warning in [] if formats else self.warnings:
             say(f"warning: {warning}")
         for text, action in self.steps:

@@ -30,6 +30,7 @@ import typing
 import xml.etree.ElementTree as ET
 
 import system
+from plan import hint
 from system import HOSTNAME, Failure
 
 CIB = os.environ.get("CIB_file", "/var/lib/pacemaker/cib/cib.xml")
@@ -258,12 +259,13 @@ def examine(target: str, version: str) -> dict[str, object]:
             return verdict("Pacemaker runs Holdfast on this server, but holdfastd does not answer (see crm_mon -1)", HOSTNAME)
         if not servers or status.find(f"nodes/node[@name='{servers[0]}'][@online='false']") is not None:
             if status.find("nodes/node[@online='false']") is None:
-                return verdict("neither server is active (see 'holdfast pair status')")
+                return verdict("neither server is active" + hint(" (see 'holdfast pair status')"))
             return verdict("neither server is active: the cluster waits for the other server "
                            "(if that stays off, see 'holdfast pair take-over --dry-run')")
         problems = Takeover(target, servers[0], status, version).problems()
     except (Failure, ET.ParseError):
-        return verdict("Pacemaker does not answer on this server, so it cannot take over (see systemctl status pacemaker corosync)")
+        return verdict("Pacemaker does not answer on this server, so it cannot take over"
+                       + hint(" (see systemctl status pacemaker corosync)"))
     publish(target, problems)
     return verdict(f"this server is the standby{', but cannot take over' if problems else ''}: run the command on {servers[0]}, "
                    "the active server", servers[0], problems)

@@ -27,7 +27,10 @@ Problems = typing.Iterator[Problem]
 
 def service_problems(cluster: Cluster) -> Problems:
     """A daemon that runs knows these better."""
-    if not cluster.active:
+    if not cluster.active and cluster.is_switching():
+        yield Problem("pair_stopped", "", "a switch is under way, and neither server is active yet",
+                      "if this lasts for minutes, run 'holdfast pair repair'", severity="critical")
+    elif not cluster.active:
         if online := cluster.node_is(cluster.peer, "online"):
             advice = "; ".join(cluster.failures()) or "see crm_mon -1"
         else:
@@ -36,7 +39,7 @@ def service_problems(cluster: Cluster) -> Problems:
     elif cluster.replica and not cluster.replica.state().in_sync and cluster.state(cluster.other(cluster.active)) == "standby":
         yield Problem("pair_replica", "", "the replica is not in sync, so there is no failover",
                       "wait for the resync" if cluster.replica.state().connection.startswith("Sync")
-                      else "check the replication link and the disks, then run 'holdfast pair repair' on the standby")
+                      else "if this lasts, check the replication link and the disks, then run 'holdfast pair repair' on the standby")
 
 
 def fencing_problems(cluster: Cluster, server: str) -> Problems:
@@ -61,7 +64,7 @@ def member_problems(cluster: Cluster, server: str) -> Problems:
         reasons, diverged, vote = (report.problems, report.diverged, report.third_vote) if report else ([], False, None)
     if cluster.has_monitor and cluster.active and not report:
         yield Problem("pair_monitor", server, f"the monitor does not run on {server}, so a lost storage link causes no failover",
-                      "install this version of Holdfast there", "holdfast pair update")
+                      "if this lasts for minutes, install this version of Holdfast there", "holdfast pair update")
     if vote is False:
         yield Problem("pair_third_vote", server, f"{server} does not reach the third vote, so it resets itself if the other server stops",
                       "check corosync-qnetd on the third machine, and corosync-qdevice")

@@ -19,6 +19,7 @@ CUT = {"drbd": "WFConnection Secondary/Unknown UpToDate/DUnknown"}
 SPLIT = {"drbd": "StandAlone Secondary/Unknown UpToDate/DUnknown", "metadata": "8:6:0:0:1:1:0:0:0:1:0", "only": "a"}
 IDLE, USE = {"report": {"serving": True, "logged_in": False}}, "repair --use-this-copy"
 LOST = {"a": 'online="false" unclean="true"'}
+NO_PACEMAKER = CUT | {"active": "b", "a": 'online="true" standby="true" pending="true"'}  # corosync still runs
 BOOTED = LOST | {"active": None, "quorum": False, "drbd": None}
 DISKLESS = {"drbd": "Connected Secondary/Primary Diskless/UpToDate"}
 # The state, and the kinds and subjects of its warnings.
@@ -137,9 +138,29 @@ class Commands(PairTest):
                 "dstate": disks, "dump": "", "sh-minor": "0", "sh-ll-dev": VOLUME, "get-gi": metadata, "vote": f"State:\t{vote}"}.items():
             self.b.file(f"/run/{name}").write_text(text)
 
-    def pair(self, command, through=""):
+    def pair(self, command, through="", **environment):
         return self.b.holdfast("pair", *command.split(), HOLDFAST_PROC_DRBD="/run/drbd", through=through,
-                               before=f"ln -s {VOLUME} /dev/drbd0; ln -s {VOLUME} {VOLUME}0")
+                               before=f"ln -s {VOLUME} /dev/drbd0; ln -s {VOLUME} {VOLUME}0", **environment)
+
+    def test_a_front_end_gets_no_hints(self):
+        for state, command in ({"vote": "Connect failed"}, "maintenance on --dry-run"), (CUT, "switch b"):
+            self.state(**state)
+            self.assertIn("'holdfast pair", self.pair(f"{command} --json").out)
+            self.assertNotRegex(self.pair(f"{command} --json", HOLDFAST_HINTS="0").out, "'holdfast|--force")
+
+    def test_a_switch_under_way_needs_no_repair(self):
+        for state in {}, {"failed": True}, {"pin": 'node="a"'}, {"pin": None}, LOST:
+            self.state(**{"active": None, "pin": "", **state})
+            self.assertEqual("a switch is under way" in self.pair("status").out, not state, state)
+
+    def test_a_stopped_pacemaker_is_no_maintenance(self):
+        self.state(**NO_PACEMAKER)
+        self.assertRegex(self.pair("status").out, r"\na +offline ")
+        self.assertIn("put a into maintenance", self.pair("maintenance on a --dry-run").out)
+        node = '<node uname="a"><instance_attributes><nvpair name="standby" value="on"/></instance_attributes></node>'
+        self.cib = self.cib.replace("<constraints>", f"<nodes>{node}</nodes><constraints>")
+        self.state(**NO_PACEMAKER)
+        self.assertRegex(self.pair("status").out, r"\na +maintenance ")
 
     def test_no_pair(self):
         self.assertEqual(self.pair("status --json").json()["error"]["code"], "refused")
