@@ -43,6 +43,20 @@ const char *witness_software_name(unsigned software)
 	return name_at(names, WITNESS_SOFTWARES, software);
 }
 
+const char *witness_software_title(unsigned software)
+{
+	static const char *const names[WITNESS_SOFTWARES] = {
+		[WITNESS_WINDOWS] = "Windows Server failover clustering",
+		[WITNESS_FENCE_SCSI] = "Pacemaker with fence_scsi",
+		[WITNESS_FENCE_MPATH] = "Pacemaker with fence_mpath",
+		[WITNESS_SBD] = "sbd",
+		[WITNESS_SANLOCK] = "sanlock",
+		[WITNESS_O2CB] = "OCFS2's o2cb",
+	};
+
+	return name_at(names, WITNESS_SOFTWARES, software) ?: "other software";
+}
+
 const char *witness_confidence_name(unsigned confidence)
 {
 	static const char *const names[WITNESS_CONFIDENCES] = { "unknown", "likely", "sure" };
@@ -64,6 +78,22 @@ const char *witness_warning_name(unsigned warning)
 	};
 
 	return name_at(names, WITNESS_WARNINGS, warning);
+}
+
+static const char *warning_title(unsigned warning)
+{
+	static const char *const titles[WITNESS_WARNINGS] = {
+		[WITNESS_ONE_REGISTRANT] = "only one host is registered",
+		[WITNESS_NO_DEFENCE] = "the owner does not defend the disk",
+		[WITNESS_OWNER_GONE] = "the owner is disconnected",
+		[WITNESS_PATH_LOST] = "a host has lost a path",
+		[WITNESS_BEAT_LOST] = "a heartbeat has stopped",
+		[WITNESS_SLOW] = "the disk responds slowly",
+		[WITNESS_FULL] = "a file system is nearly full",
+		[WITNESS_JOURNAL_LOST] = "some events were not recorded",
+	};
+
+	return name_at(titles, WITNESS_WARNINGS, warning);
 }
 
 const char *witness_how_name(unsigned how)
@@ -234,13 +264,85 @@ const char *witness_entry_text(const struct witness_entry *e, char *buf, size_t 
 			 how ? how : "?", e->type == WITNESS_SURE ? "sure" : "likely");
 		break;
 	case WITNESS_WARNING:
-		how = witness_warning_name(e->how);
+		how = warning_title(e->how);
 		snprintf(buf, size, "warning %s: %s", e->flag ? "begins" : "is over",
 			 how ? how : "?");
 		break;
 	default:
 		snprintf(buf, size, "an entry of a later version of Holdfast");
 		break;
+	}
+	return buf;
+}
+
+/* Ends the summary of a change of owner or registration. Returns buf or a constant. */
+static const char *cause_summary(const struct witness_entry *e, char *buf, size_t size)
+{
+	static const char *const verbs[WITNESS_HOWS] = {
+		[WITNESS_RELEASE] = "released", [WITNESS_CLEAR] = "cleared",
+		[WITNESS_PREEMPT] = "forced",	[WITNESS_PREEMPT_ABORT] = "forced",
+		[WITNESS_MOVE] = "handed over",
+	};
+	const char *verb = name_at(verbs, WITNESS_HOWS, e->how);
+
+	if (e->how == WITNESS_ADMIN)
+		return ", by a command of the administrator";
+	if (e->how == WITNESS_FOUND)
+		return ", as found when Holdfast started";
+	if (!verb || !e->other[0])
+		return "";
+	if (e->kind == WITNESS_OWNED && !strcmp(e->other, e->who.initiator) &&
+	    (e->how == WITNESS_PREEMPT || e->how == WITNESS_PREEMPT_ABORT))
+		return ": taken by force";
+	snprintf(buf, size, ": %s by %s", verb, e->other);
+	return buf;
+}
+
+const char *witness_entry_summary(const struct witness_entry *e, char *buf, size_t size)
+{
+	char words[ISCSI_NAME_MAX + 32], more[80];
+	const char *who = e->who.initiator, *cause = cause_summary(e, words, sizeof(words));
+	const char *untold = untold_text(e, more, sizeof(more));
+
+	switch (e->kind) {
+	case WITNESS_LOGGED_IN:
+		snprintf(buf, size, "%s %s on one path%s", who,
+			 e->flag ? "was logged in already" : "logged in", untold);
+		break;
+	case WITNESS_LOGGED_OUT:
+		snprintf(buf, size, "%s %s on one path%s", who,
+			 e->flag ? "logged out" : "lost its connection", untold);
+		break;
+	case WITNESS_REGISTERED:
+		snprintf(buf, size, "%s registered on one path%s", who, cause);
+		break;
+	case WITNESS_UNREGISTERED:
+		snprintf(buf, size, "%s is no longer registered on one path%s", who, cause);
+		break;
+	case WITNESS_REMOVED:
+		snprintf(buf, size, "%s removed the registration of %s on one path", e->other, who);
+		break;
+	case WITNESS_OWNED:
+		snprintf(buf, size, "%s%s%s", e->flag ? "every registered host" : who,
+			 *who || e->flag ? " owns the disk now" : "the disk no longer has an owner",
+			 cause);
+		break;
+	case WITNESS_CHALLENGED:
+		snprintf(more, sizeof(more), " (%u times)", e->count);
+		snprintf(buf, size, "%s tried to take the disk from %s, and was refused%s", who,
+			 e->other[0] ? e->other : "the registered hosts", e->count > 1 ? more : "");
+		break;
+	case WITNESS_BEAT:
+		snprintf(buf, size, "the heartbeat of %s %s", who,
+			 e->flag ? "is running" : "stopped");
+		break;
+	case WITNESS_SOFTWARE:
+		snprintf(buf, size, e->type ? "it looks like %s (%s)" : "it was not %s after all",
+			 witness_software_title(e->how),
+			 e->type == WITNESS_SURE ? "sure" : "likely");
+		break;
+	default:
+		return witness_entry_text(e, buf, size);
 	}
 	return buf;
 }

@@ -116,6 +116,8 @@ const char *witness_kind_name(unsigned kind);
 const char *witness_software_name(unsigned software);
 const char *witness_confidence_name(unsigned confidence);
 const char *witness_warning_name(unsigned warning);
+/* Returns "Pacemaker with fence_scsi" and so on, never NULL. */
+const char *witness_software_title(unsigned software);
 /* Returns "PREEMPT AND ABORT", "a command of the administrator" and so on. */
 const char *witness_how_name(unsigned how);
 
@@ -136,5 +138,7 @@ const struct witness_time *witness_entry_time(const struct witness_entry *e);
 
 /* Describes an entry in a sentence without its time and without a full stop. Returns buf. */
 const char *witness_entry_text(const struct witness_entry *e, char *buf, size_t size);
+/* The same for readers who do not know SCSI: without ISIDs, keys, types and service actions. */
+const char *witness_entry_summary(const struct witness_entry *e, char *buf, size_t size);
 
 #endif

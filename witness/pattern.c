@@ -356,7 +356,8 @@ static enum witness_confidence recognise_fence(const struct witness *w, enum wit
 	bool standing = witness_time_between(&p->owner.since, &now) >= STANDING_MS;
 	struct keys k;
 
-	if (p->owner.type != PR_WRITE_EXCLUSIVE_RO || !witness_owner_node(p) || p->owner.renews)
+	if (p->owner.type != PR_WRITE_EXCLUSIVE_RO || !witness_owner_node(p) || p->owner.renews ||
+	    witness_owner_rules_out(p, s))
 		return WITNESS_UNKNOWN;
 	keys_look(p, &k);
 	if (!k.nodes || !k.one || k.hashed != scsi || (scsi && !k.ignore))

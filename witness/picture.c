@@ -53,6 +53,15 @@ const struct witness_node *witness_owner_node(const struct witness_picture *p)
 	return p->owner.node < WITNESS_NODES ? &p->node[p->owner.node] : NULL;
 }
 
+bool witness_owner_rules_out(const struct witness_picture *p, unsigned software)
+{
+	static const char microsoft[] = "iqn.1991-05.com.microsoft:";
+	const struct witness_node *n = witness_owner_node(p);
+
+	return (software == WITNESS_FENCE_SCSI || software == WITNESS_FENCE_MPATH) && n &&
+	       !memcmp(n->name, microsoft, sizeof(microsoft) - 1);
+}
+
 bool witness_owns(const struct witness_picture *p, unsigned node)
 {
 	return p->owner.node == node ||
@@ -530,6 +539,8 @@ static uint8_t supported(const struct witness_picture *p, const struct witness_e
 	bool needs_abort = e->how == WITNESS_FENCE_MPATH ||
 			   (e->how == WITNESS_FENCE_SCSI && witness_members(p) < 2);
 
+	if (witness_owner_rules_out(p, e->how))
+		return WITNESS_UNKNOWN;
 	if (e->type == WITNESS_UNKNOWN)
 		return other_is_sure(p, e->how) ? WITNESS_UNKNOWN : was;
 	if (!witness_software_judged(p, e->how))

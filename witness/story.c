@@ -16,6 +16,7 @@ enum {
 struct out {
 	char *buf;
 	size_t size, len;
+	bool plain; /* without the names of SCSI commands */
 };
 
 static void say(struct out *o, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -34,12 +35,34 @@ static void say(struct out *o, const char *fmt, ...)
 #define TIME(t)	   witness_time_text((t), (char[WITNESS_TEXT_TIME]){ 0 }, WITNESS_TEXT_TIME)
 #define SPAN(a, b) witness_span_text(witness_time_between((a), (b)), (char[48]){ 0 }, 48)
 
-static const char *how_text(unsigned how)
+static const char *how_text(const struct out *o, unsigned how)
 {
-	const char *s = witness_how_name(how);
+	static const char *const plain[WITNESS_HOWS] = {
+		[WITNESS_REGISTER] = "a change of registration",
+		[WITNESS_RESERVE] = "a reservation",
+		[WITNESS_RELEASE] = "an orderly release",
+		[WITNESS_CLEAR] = "a reset of all registrations",
+		[WITNESS_PREEMPT] = "an eviction",
+		[WITNESS_PREEMPT_ABORT] = "an eviction",
+		[WITNESS_REGISTER_IGNORE] = "a change of registration",
+		[WITNESS_MOVE] = "a handover",
+	};
+	const char *name = witness_how_name(how);
 
-	return s ? s : "?";
+	if (!name)
+		return "?";
+	return o->plain && plain[how] ? plain[how] : name;
 }
+
+/* Follows a verb that says the same in plain words. Returns buf or a constant. */
+static const char *with_text(const struct out *o, unsigned how, char *buf, size_t size)
+{
+	if (o->plain && how != WITNESS_ADMIN)
+		return "";
+	(void)snprintf(buf, size, ", with %s", how_text(o, how));
+	return buf;
+}
+#define WITH(o, how) with_text((o), (how), (char[64]){ 0 }, 64)
 
 /* Who owned the disk before, or NULL for nobody. */
 static const char *owner_before(const struct witness_change *c)
@@ -211,13 +234,14 @@ static void say_free(struct out *o, const struct witness_change *c,
 		    all ? "Every registered host" : owner, SPAN(&was->at, &c->at));
 	else if (all)
 		say(o, "Every registered host had owned it until %s before: %s%s%s.\n",
-		    SPAN(&was->at, &c->at), how_text(was->how), was->by[0] ? " by " : "", was->by);
+		    SPAN(&was->at, &c->at), how_text(o, was->how), was->by[0] ? " by " : "",
+		    was->by);
 	else if (gave_up(was))
-		say(o, "%s had released it %s before, with %s.\n", owner, SPAN(&was->at, &c->at),
-		    how_text(was->how));
+		say(o, "%s had released it %s before%s.\n", owner, SPAN(&was->at, &c->at),
+		    WITH(o, was->how));
 	else
 		say(o, "%s had lost it %s before, through %s%s%s.\n", owner, SPAN(&was->at, &c->at),
-		    how_text(was->how), was->by[0] ? " by " : "", was->by);
+		    how_text(o, was->how), was->by[0] ? " by " : "", was->by);
 	if (!soon_after(was, c))
 		say(o, "Why: the disk was free.\n");
 	else if (cause == WITNESS_CAUSE_PLANNED)
@@ -237,7 +261,7 @@ static void say_lost(struct out *o, const struct witness_change *c)
 		    TIME(&c->at));
 	else
 		say(o, "This disk has had no owner since %s: %s%s%s.\n", TIME(&c->at),
-		    how_text(c->how), c->by[0] ? " by " : "", c->by);
+		    how_text(o, c->how), c->by[0] ? " by " : "", c->by);
 	if (owner_before(c)) {
 		say_owned(o, c);
 		say(o, ".\n");
@@ -262,18 +286,18 @@ static void say_taken(struct out *o, const struct witness_change *c,
 		return;
 	}
 	if (handed_over(c)) {
-		say(o, "%s handed this disk to %s at %s, with %s.\n", c->from, c->to, TIME(&c->at),
-		    how_text(c->how));
+		say(o, "%s handed this disk to %s at %s%s.\n", c->from, c->to, TIME(&c->at),
+		    WITH(o, c->how));
 		say_before(o, c);
 		return;
 	}
 	say_taker(o, c);
 	if (!owner_before(c)) {
-		say(o, " at %s, with %s.\n", TIME(&c->at), how_text(c->how));
+		say(o, " at %s%s.\n", TIME(&c->at), WITH(o, c->how));
 		say_free(o, c, was);
 		return;
 	}
-	say(o, " from %s at %s, with %s", owner_before(c), TIME(&c->at), how_text(c->how));
+	say(o, " from %s at %s%s", owner_before(c), TIME(&c->at), WITH(o, c->how));
 	if (c->removed)
 		say(o, "; %u registration%s removed", c->removed, c->removed == 1 ? "" : "s");
 	say(o, ".\n");
@@ -287,6 +311,7 @@ static void say_removal(struct out *o, const struct witness_picture *p)
 	const char *owner = p->owner.node == WITNESS_EVERYBODY ? "the others still own the disk"
 			    : p->owner.node == WITNESS_NOBODY  ? "nobody owned the disk"
 							       : "the owner did not change";
+	const char *removed = o->plain ? "evicted" : "preempted";
 	char more[32] = "";
 
 	if (!witness_time_is(&r->at) || r->owner ||
@@ -296,9 +321,9 @@ static void say_removal(struct out *o, const struct witness_picture *p)
 	if (r->nodes > 1)
 		snprintf(more, sizeof(more), " and %u other host%s", r->nodes - 1,
 			 r->nodes == 2 ? "" : "s");
-	say(o, "%s %s %s%s at %s, with %s: %u registration%s removed; %s.\n", r->by,
-	    r->how == WITNESS_PREEMPT_ABORT ? "fenced" : "preempted", r->who, more, TIME(&r->at),
-	    how_text(r->how), r->count, r->count == 1 ? "" : "s", owner);
+	say(o, "%s %s %s%s at %s%s: %u registration%s removed; %s.\n", r->by,
+	    r->how == WITNESS_PREEMPT_ABORT ? "fenced" : removed, r->who, more, TIME(&r->at),
+	    WITH(o, r->how), r->count, r->count == 1 ? "" : "s", owner);
 }
 
 /* What the owner does not do now, although it should. */
@@ -373,29 +398,22 @@ static void say_beats(struct out *o, const struct witness_picture *p,
 
 static void say_software(struct out *o, const struct witness_picture *p)
 {
-	static const char *const names[WITNESS_SOFTWARES] = {
-		[WITNESS_WINDOWS] = "Windows Server failover clustering",
-		[WITNESS_FENCE_SCSI] = "Pacemaker with fence_scsi",
-		[WITNESS_FENCE_MPATH] = "Pacemaker with fence_mpath",
-		[WITNESS_SBD] = "sbd",
-		[WITNESS_SANLOCK] = "sanlock",
-		[WITNESS_O2CB] = "OCFS2's o2cb",
-	};
 	unsigned k = 0;
 
 	for (unsigned i = 0; i < WITNESS_SOFTWARES; i++)
 		if (p->software[i].confidence)
-			say(o, "%s%s (%s)", k++ ? ", " : "This looks like ", names[i],
+			say(o, "%s%s (%s)", k++ ? ", " : "This looks like ",
+			    witness_software_title(i),
 			    witness_confidence_name(p->software[i].confidence));
 	say(o, k ? ".\n" : "The cluster software is unknown.\n");
 }
 
-const char *witness_story(const struct witness *w, const struct witness_time *now, char *buf,
-			  size_t size)
+static const char *tell(const struct witness *w, const struct witness_time *now, bool plain,
+			char *buf, size_t size)
 {
 	const struct witness_picture *p = &w->picture;
 	const struct witness_change *c = &p->change[0];
-	struct out o = { buf, size, 0 };
+	struct out o = { buf, size, 0, plain };
 
 	buf[0] = 0;
 	if (!witness_time_is(&c->at))
@@ -411,4 +429,16 @@ const char *witness_story(const struct witness *w, const struct witness_time *no
 	say_beats(&o, p, now);
 	say_software(&o, p);
 	return buf;
+}
+
+const char *witness_story(const struct witness *w, const struct witness_time *now, char *buf,
+			  size_t size)
+{
+	return tell(w, now, false, buf, size);
+}
+
+const char *witness_story_summary(const struct witness *w, const struct witness_time *now,
+				  char *buf, size_t size)
+{
+	return tell(w, now, true, buf, size);
 }

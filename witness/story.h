@@ -10,6 +10,9 @@ enum { WITNESS_STORY_MAX = 8192 };
 /* Writes lines that end with a newline. The text is NUL-terminated and cut to fit. Returns buf. */
 const char *witness_story(const struct witness *w, const struct witness_time *now, char *buf,
 			  size_t size);
+/* The same without the names of SCSI commands. */
+const char *witness_story_summary(const struct witness *w, const struct witness_time *now,
+				  char *buf, size_t size);
 
 /* The cause of the last change of ownership. The story says the same in its line "Why:". */
 enum witness_cause {

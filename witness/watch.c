@@ -434,7 +434,7 @@ static void tell_software(struct step *s, unsigned which, enum witness_confidenc
 
 /*
  * The confidence only grows. When one software that uses reservations is sure, the others are
- * dropped.
+ * dropped, as is one that the owner cannot run.
  */
 static void check_software(struct step *s)
 {
@@ -444,6 +444,8 @@ static void check_software(struct step *s)
 		enum witness_confidence c =
 			witness_recognise(s->w, (enum witness_software)i, s->at.mono_ms);
 
+		if (v[i].confidence && witness_owner_rules_out(&s->w->picture, i))
+			tell_software(s, i, WITNESS_UNKNOWN);
 		if (c <= v[i].confidence || !witness_software_judged(&s->w->picture, i))
 			continue;
 		tell_software(s, i, c);

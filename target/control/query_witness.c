@@ -318,7 +318,7 @@ static bool story_begins(const struct take *t, char *buf, size_t size)
 	return told;
 }
 
-static void put_story(json_t *o, const struct take *t)
+static json_t *story_json(const struct take *t, bool plain)
 {
 	const struct witness_view *v = t->view;
 	char story[WITNESS_STORY_MAX];
@@ -329,11 +329,18 @@ static void put_story(json_t *o, const struct take *t)
 		json_array_append_new(a, json_text(story));
 	story[0] = 0;
 	if (told)
-		witness_story(&v->w, &v->now, story, sizeof(story));
+		(plain ? witness_story_summary : witness_story)(&v->w, &v->now, story,
+								sizeof(story));
 	for (char *rest = story, *line; (line = strsep(&rest, "\n"));)
 		if (*line)
 			json_array_append_new(a, json_text(line));
-	json_object_set_new(o, "story", short_names_apply(daemon_cfg(), a));
+	return short_names_apply(daemon_cfg(), a);
+}
+
+static void put_story(json_t *o, const struct take *t)
+{
+	json_object_set_new(o, "story", story_json(t, false));
+	json_object_set_new(o, "summary", story_json(t, true));
 }
 
 typedef void put_fn(json_t *o, const struct take *t);
@@ -431,7 +438,7 @@ static void put_all(json_t *o, const struct take *t)
 {
 	json_object_set_new(o, "change", change_json(t));
 	put_show(o, t);
-	put_story(o, t);
+	json_object_set_new(o, "story", story_json(t, false));
 }
 
 json_t *query_witness_full_json(void)
@@ -547,6 +554,7 @@ static void shown_make(struct shown *s, const char *text)
 	} else if (witness_entry_read(o, &e)) {
 		s->at = *witness_entry_time(&e);
 		json_put_time(o, "time", s->at.utc_ms * 1000000);
+		json_put_string(o, "summary", witness_entry_summary(&e, words, sizeof(words)));
 		witness_entry_text(&e, words, sizeof(words));
 	}
 	json_put_string(o, "text", words);

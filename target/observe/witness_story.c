@@ -86,7 +86,7 @@ static void entry_report(const struct witness_watch *x, const struct witness_ent
 	if ((e->kind != WITNESS_OWNED && e->kind != WITNESS_REMOVED) || is_by_doctor(p, e))
 		return;
 	event_report(EVENT("witness", witness_kind_name(e->kind), lun), "%s: %s", lun,
-		     witness_entry_text(e, text, sizeof(text)));
+		     witness_entry_summary(e, text, sizeof(text)));
 	if (e->kind == WITNESS_OWNED && e->count && !p->owner.trial &&
 	    p->change[0].at.mono_ms == e->at.mono_ms && owner_has_failed(p))
 		event_report(

@@ -91,11 +91,11 @@ nodes "a b c" 'iscsiadm -m node --logout'
 log_tells witness/1 "the daemon started serving it
 the heartbeat of c (o2cb, at byte 1119232) is running
 the heartbeat of c (o2cb, at byte 1119232) stopped; last seen S before
-warning begins: heartbeat_lost
+warning begins: a heartbeat has stopped
 the heartbeat of a (o2cb, at byte 1118208) stopped; last seen S before
 c (ISID I, group 1) logged in
 the heartbeat of c (o2cb, at byte 1119232) is running
-warning is over: heartbeat_lost
+warning is over: a heartbeat has stopped
 b (ISID I, group 1) logged out"
 for n in a c; do
 	log_tells witness/1 "$n (ISID I, group 1) logged in

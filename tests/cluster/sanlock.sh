@@ -106,7 +106,7 @@ it looks like sanlock (sure)
 the daemon started serving it
 the heartbeat of a (sanlock, at byte 0) is running
 the heartbeat of a (sanlock, at byte 0) stopped; last seen S before
-warning begins: heartbeat_lost
+warning begins: a heartbeat has stopped
 a (ISID I, group 1) lost its connection"
 target_stop
 say "done"

@@ -127,9 +127,9 @@ the daemon started serving it
 the heartbeat of b (sbd, at byte 2048) is running
 a wrote a message (sbd) to b
 the heartbeat of b (sbd, at byte 2048) stopped; last seen S before
-warning begins: heartbeat_lost
+warning begins: a heartbeat has stopped
 the heartbeat of b (sbd, at byte 2048) is running
-warning is over: heartbeat_lost
+warning is over: a heartbeat has stopped
 the heartbeat of b (sbd, at byte 2048) stopped; last seen S before
 b (ISID I, group 1) lost its connection"
 target_stop

@@ -33,7 +33,7 @@ targets:
       - {{lun: 0, name: quorum, type: witness, path: quorum.img, size: 16M}}
   - name: {IQN}:cluster1
     luns:
-      - {{lun: 0, name: csv, path: csv.img, size: 1T,
+      - {{lun: 0, name: csv, path: csv.img, size: 1G,
           snapshots: {{reserve: 0, before: test ! -e DIR/fail}}}}
       - {{lun: 1, name: sql, path: DIR/elsewhere/sql.img}}
 """
@@ -276,7 +276,7 @@ def check_snapshots(b, daemon, pictures):
     subprocess.run([f"{BUILD}/holdfast", "--socket", f"{daemon.home}/control.sock", "problem", "ack", "snapshot_failed"], check=True)
     shows(b, "an acknowledged problem does not count", "document.querySelector('#verdict')", "✔ 1 acknowledged problem")
     shows(b, "but stays visible", "document.querySelector('#problems')", "csv: snapshot failed")
-    shows(b, "the space of the file system", "document.querySelector('#facts')", "used, 1 TiB promised")
+    shows(b, "the space of the file system", "document.querySelector('#facts')", "used, 1.03 GiB promised")
     os.unlink(f"{daemon.home}/fail")
     ok("a success ends the warning",
        daemon.snapshot("two") and b.until(f"{text('#verdict')} === '✔ Healthy'") is not None, b.js(text("#state")))

@@ -392,7 +392,7 @@ static void test_entries(void)
 		{ { .kind = WITNESS_SOFTWARE, .how = WITNESS_SANLOCK },
 		  "it was not sanlock after all" },
 		{ { .kind = WITNESS_WARNING, .how = WITNESS_FULL, .flag = true },
-		  "warning begins: nearly_full" },
+		  "warning begins: a file system is nearly full" },
 		{ { .kind = 200 }, "an entry of a later version of Holdfast" },
 	};
 
@@ -507,8 +507,29 @@ static void test_gone_from_gateway(void)
 		"the owner, " A ", has had no session with gateway gw2 for 20 s");
 }
 
-UNIT_MAIN("witness health", UNIT(test_well), UNIT(test_one_registrant), UNIT(test_no_defence),
-	  UNIT(test_owner_gone), UNIT(test_path_lost), UNIT(test_restart), UNIT(test_new_isid),
-	  UNIT(test_all_gone), UNIT(test_slow), UNIT(test_full), UNIT(test_text),
-	  UNIT(test_defence_over_other_path), UNIT(test_entries), UNIT(test_gateways),
-	  UNIT(test_gone_from_gateway))
+static void test_summaries(void)
+{
+	struct witness_entry e = { .who = nx('a'), .other = B, .type = 5, .value = 0xabc };
+	char got[WITNESS_TEXT_MAX];
+
+	for (e.kind = 0; e.kind < WITNESS_KINDS; e.kind++)
+		for (e.how = 0; e.how < WITNESS_WARNINGS; e.how++) {
+			witness_entry_summary(&e, got, sizeof(got));
+			CU_ASSERT(e.kind == WITNESS_SOFTWARE || e.kind == WITNESS_MESSAGE ||
+				  (!strpbrk(got, "_?EI") && !strstr(got, "abc")));
+		}
+	e.kind = WITNESS_OWNED;
+	e.how = WITNESS_MOVE;
+	CU_ASSERT_STRING_EQUAL(witness_entry_summary(&e, got, sizeof(got)),
+			       A " owns the disk now: handed over by " B);
+	e.who.initiator[0] = '\0';
+	e.how = WITNESS_RELEASE;
+	CU_ASSERT_STRING_EQUAL(witness_entry_summary(&e, got, sizeof(got)),
+			       "the disk no longer has an owner: released by " B);
+}
+
+UNIT_MAIN("witness health", UNIT(test_summaries), UNIT(test_well), UNIT(test_one_registrant),
+	  UNIT(test_no_defence), UNIT(test_owner_gone), UNIT(test_path_lost), UNIT(test_restart),
+	  UNIT(test_new_isid), UNIT(test_all_gone), UNIT(test_slow), UNIT(test_full),
+	  UNIT(test_text), UNIT(test_defence_over_other_path), UNIT(test_entries),
+	  UNIT(test_gateways), UNIT(test_gone_from_gateway))

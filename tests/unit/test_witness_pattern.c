@@ -149,6 +149,30 @@ static void test_fence_looks(void)
 	CU_ASSERT(ww_replays());
 }
 
+/* The same commands give a guess for another name, which a takeover by Windows then ends. */
+static void test_no_pacemaker_on_windows(void)
+{
+	for (int guess = WITNESS_FENCE_SCSI; guess <= WITNESS_FENCE_MPATH; guess++) {
+		const uint64_t key = guess == WITNESS_FENCE_SCSI ? 0x4d2a0001 : 1;
+		struct nexus hv = { .initiator = "iqn.1991-05.com.microsoft:hv1" };
+
+		ww_world();
+		for (uint8_t i = 1; i <= 2; i++) {
+			hv.tpgt = i;
+			ww_pr(nx_of('a', i, i), REGISTER_AND_IGNORE, 0, 0, key);
+			ww_pr(hv, REGISTER_AND_IGNORE, 0, 0, key + 1);
+		}
+		CU_ASSERT_EQUAL(ww_pr(nx('a'), RESERVE, 5, key, 0), 0);
+		ww_wait(20000);
+		CU_ASSERT(ww_sure(guess) != WITNESS_UNKNOWN);
+		CU_ASSERT_EQUAL(ww_pr(hv, PREEMPT_AND_ABORT, 5, key + 1, key), 0);
+		ww_wait(60000);
+		CU_ASSERT_EQUAL(witness_recognise(&ww, guess, ww_ms), WITNESS_UNKNOWN);
+		CU_ASSERT(ww_only(-1));
+		CU_ASSERT(ww_replays());
+	}
+}
+
 static void test_fence_mpath(void)
 {
 	ww_world();
@@ -400,7 +424,7 @@ static void test_blind(void)
 }
 
 UNIT_MAIN("witness pattern", UNIT(test_windows), UNIT(test_windows_looks),
-	  UNIT(test_windows_challenged), UNIT(test_not_windows), UNIT(test_fence_scsi),
-	  UNIT(test_fence_looks), UNIT(test_fence_mpath), UNIT(test_sbd), UNIT(test_sbd_slow),
-	  UNIT(test_pieces), UNIT(test_o2cb), UNIT(test_sanlock), UNIT(test_noise),
-	  UNIT(test_beat_in_noise), UNIT(test_blind))
+	  UNIT(test_windows_challenged), UNIT(test_not_windows), UNIT(test_no_pacemaker_on_windows),
+	  UNIT(test_fence_scsi), UNIT(test_fence_looks), UNIT(test_fence_mpath), UNIT(test_sbd),
+	  UNIT(test_sbd_slow), UNIT(test_pieces), UNIT(test_o2cb), UNIT(test_sanlock),
+	  UNIT(test_noise), UNIT(test_beat_in_noise), UNIT(test_blind))

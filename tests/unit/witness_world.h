@@ -217,6 +217,9 @@ static inline bool ww_story_is(const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(want, sizeof(want), fmt, ap);
 	va_end(ap);
+	witness_story_summary(&ww, &now, got, sizeof(got));
+	for (unsigned how = 0; how < WITNESS_ADMIN; how++)
+		CU_ASSERT(*got && !strstr(got, witness_how_name(how)) && !strstr(got, "preempt"));
 	witness_story(&ww, &now, got, sizeof(got));
 	if (strcmp(got, want))
 		printf("--- wanted\n%s--- got\n%s---\n", want, got);

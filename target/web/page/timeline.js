@@ -22,8 +22,7 @@ function noteChanges(now) {
 }
 
 function eventText(entry) {
-	let text = shortNames(entry.text).replace(/ \(ISID [0-9a-f]{12}, group (\d+)\)/u, " (portal group $1)");
-	if (entry.kind === "warning") text = text.replaceAll("_", " ");
+	const text = shortNames(entry.text).replace(/ \(ISID [0-9a-f]{12}, group (\d+)\)/u, " (portal group $1)");
 	return timeline.several ? `${entry.disk}: ${text}` : text;
 }
 
