@@ -42,6 +42,8 @@ void blockdev_remarks(const struct blockdev *dev, uint32_t physical, bool readon
 /* Describes who uses a device that is busy, such as "mounted on /srv". Returns text. */
 enum { BLOCKDEV_HOLDER_MAX = 160 };
 const char *blockdev_holder(dev_t dev, char *text, size_t size);
+/* The same for a user without a claim: a loop device, or a process that may write. NULL: none. */
+const char *blockdev_sharer(dev_t dev, char *text, size_t size);
 /*
  * Reads a value of the device's request queue in /sys. For a partition it is the queue of its disk.
  * False: not known.

@@ -121,6 +121,25 @@ static bool opened(const struct search *s, char *path)
 			first_line(path, "/comm", name, sizeof(name))) > 0;
 }
 
+/* The link has the mode of the descriptor. Readers, such as udev, come and go. */
+static bool opened_to_write(const struct search *s, char *path)
+{
+	struct stat st;
+
+	return !lstat(path, &st) && st.st_mode & S_IWUSR && opened(s, path);
+}
+
+/* /sys/block/LOOP/loop/backing_file */
+static bool looped(const struct search *s, char *path)
+{
+	char device[256];
+
+	first_line(path, "", device, sizeof(device));
+	*strstr(path, "/loop/") = '\0';
+	return path_conflicts(s, device) &&
+	       snprintf(s->text, s->size, "part of /dev%s", strrchr(path, '/')) > 0;
+}
+
 static bool any_line(const struct search *s, const char *file, holder_fn *fn)
 {
 	FILE *in = fopen(file, "re");
@@ -147,6 +166,15 @@ static bool any_path(const struct search *s, const char *pattern, holder_fn *fn)
 			found = fn(s, paths.gl_pathv[i]);
 	globfree(&paths);
 	return found;
+}
+
+const char *blockdev_sharer(dev_t dev, char *text, size_t size)
+{
+	const struct search s = { dev, text, size };
+	const bool found = any_path(&s, "/sys/block/loop*/loop/backing_file", looped) ||
+			   any_path(&s, "/proc/[0-9]*/fd/*", opened_to_write);
+
+	return found ? text : NULL;
 }
 
 const char *blockdev_holder(dev_t dev, char *text, size_t size)

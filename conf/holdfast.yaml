@@ -231,4 +231,5 @@ targets:
 #    keep_daily: 7
 #    keep_weekly: 4
 #    keep_monthly: 0
+#    secrets: off                       # on: the configuration copy there has the secrets
 #    bandwidth: 100M                    # default: no limit

@@ -15,6 +15,7 @@
 
 #include "backends/backing.h"
 #include "target/backup/backup.h"
+#include "target/backup/config_keeper.h"
 #include "target/bad_config.h"
 #include "target/base/event.h"
 #include "target/base/job.h"
@@ -179,6 +180,7 @@ static void wait_for_signal(const sigset_t *set)
 		}
 		if (ready && upgrade_settle()) {
 			stop_guard_within(UPGRADE_GUARD_MS + lus_copy_ms());
+			config_keeper_stop();
 			upgrade_hand_over();
 		}
 		sig = sigtimedwait(set, NULL, &tick);
@@ -356,6 +358,7 @@ static int serve(struct config *cfg)
 	visit_end(&visit);
 	resume_end();
 	follow_start();
+	config_keeper_start();
 	wait_for_signal(&set);
 	stop_guard();
 	notify("STOPPING=1");
@@ -367,6 +370,7 @@ static int serve(struct config *cfg)
 	apply_stop();
 	state_watch_end();
 	config_watch_end();
+	config_keeper_stop();
 	hung = upgrade_stop() + openers_stop(OPENERS_MS);
 	bad = stop_service();
 	bad += stop_works();

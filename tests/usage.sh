@@ -4,12 +4,13 @@
 
 # usage_sample PID COMMAND...: runs the command eight times, and after each prints the process's number of descriptors and its
 # anonymous resident memory in KiB. Single samples may catch a file or a buffer that is needed only for the start.
+# PID may be the name of a variable that the command updates.
 usage_sample() {
 	local fds
 	for _ in {1..8}; do
 		"${@:2}" > /dev/null || return
-		fds=("/proc/$1/fd"/*)
-		awk -v fds=${#fds[@]} '$1 == "RssAnon:" { print fds, $2 }' "/proc/$1/status"
+		fds=("/proc/$(($1))/fd"/*)
+		awk -v fds=${#fds[@]} '$1 == "RssAnon:" { print fds, $2 }' "/proc/$(($1))/status"
 	done
 }
 

@@ -87,15 +87,18 @@ struct holder {
 	char gateway[RBD_GATEWAY_MAX]; /* its name; "": a single server, or version 0.2.0 */
 };
 
-static void holder_get(const struct ceph *c, rbd_image_t image, struct holder *h)
+/* *h stays empty without a valid note. Returns -errno if there may be one, otherwise 0. */
+static int holder_get(const struct ceph *c, rbd_image_t image, struct holder *h)
 {
 	char text[HOLDER_MAX];
 	size_t size = sizeof(text);
+	const int r = c->rbd_metadata_get(image, HOLDER_KEY, text, &size);
 
 	memset(h, 0, sizeof(*h));
-	if (c->rbd_metadata_get(image, HOLDER_KEY, text, &size) >= 0)
+	if (r >= 0)
 		sscanf(text, "%159s %ld %" SCNu64 " %95s %191s %32s", h->place, &h->pid, &h->start,
 		       h->address, h->gateways, h->gateway);
+	return r >= 0 || r == -ENOENT || r == -ERANGE ? 0 : r;
 }
 
 bool image_locked_by_gateway(const struct ceph *c, rbd_image_t image, const char *client,
@@ -425,11 +428,11 @@ int image_lock(struct image *m)
 	struct holder last;
 	bool ask = false, noted = false, alive = false;
 	int r = owner_find(m, owner, &alive);
+	const int err = r && r != -ENOENT ? r : holder_get(c, m->image, &last);
 
-	if (r && r != -ENOENT)
-		return backend_fail(m->be, r, "cannot read the lock of the image %s: %s", m->label,
-				    strerror(-r));
-	holder_get(m->ceph, m->image, &last);
+	if (err)
+		return backend_fail(m->be, err, "cannot read the lock of the image %s: %s",
+				    m->label, strerror(-err));
 	if (!r) {
 		noted = !strcmp(last.address, owner);
 		ask = alive && !noted;

@@ -317,8 +317,8 @@ static int rollback_check(struct image *m, uint64_t *size)
 	if (r && !m->to_write)
 		return backend_fail(m->be, -ERESTART,
 				    "its rollback to snapshot %s has not ended: take the LUN "
-				    "offline%s, and run 'holdfast snapshot rollback' again, or "
-				    "'backup restore'",
+				    "offline%s, and repeat that with 'holdfast snapshot rollback' "
+				    "or 'holdfast backup restore'",
 				    intent.snapshot, m->gateways ? " on all gateways" : "");
 	if (r)
 		*size = intent.size;

@@ -7,7 +7,8 @@
  *	shared_history.c takes these along when LUNs move to another gateway
  *	run.c		one run: check, snapshot, transfer, commit, retention
  *	transfer.c	the blocks of one LUN
- *	lineage.c	whether a disk descends from a backup
+ *	witness.c	the witnesses after a run, through direct_reader.c
+ *	descent.c	whether a disk may continue a backup, from its lineage.c
  *	policy.c	when a job is due, and which versions it keeps
  *	request.c	list, verify and delete
  *	restore.c	a version as the source of a rollback
@@ -33,24 +34,28 @@ struct backup_status {
 	enum backup_state {
 		BACKUP_OK,
 		BACKUP_ELSEWHERE, /* other gateways serve its LUNs, or did until a moment ago */
-		BACKUP_NONE,	  /* a LUN has no backup at this destination yet */
+		BACKUP_NONE, /* a LUN has no backup at this destination yet, or it has no LUN */
 		BACKUP_FAILED,
 		BACKUP_OVERDUE,
 	} state;
 	bool running;
 	bool partial;	  /* BACKUP_FAILED only because the last run has skipped LUNs */
+	bool overdue;	  /* also with BACKUP_FAILED */
 	bool not_mounted; /* the destination was in /mnt or /media, but on the root file system */
 	int64_t success;  /* the instant of the newest version; or 0 */
+	int64_t since;	  /* of the last success, or else of the first run; or 0 */
 	int64_t next;	  /* of a scheduled run; 0: there is none */
 	int64_t duration; /* seconds, of the last success */
 	uint64_t sent;	  /* bytes, likewise */
+	uint64_t min_age; /* seconds, at the destination; likewise */
+	unsigned damaged; /* LUNs */
 	char error[SNAPSHOT_TEXT_MAX], advice[SNAPSHOT_TEXT_MAX]; /* with BACKUP_FAILED */
 	char warning[SNAPSHOT_TEXT_MAX];			  /* of the last success; or "" */
 	char damage[SNAPSHOT_TEXT_MAX]; /* names damaged versions; or "" */
 };
 
 void backup_status(const struct config_backup *b, struct backup_status *out);
-/* New arrays of names: the LUNs that the job's last run has skipped; those without any version. */
+/* New arrays: the job's "skipped" (history.h); the names of the LUNs without any version. */
 json_t *backup_skipped_luns(const struct config_backup *b);
 json_t *backup_missing_luns(const struct config *cfg);
 /* A LUN in no job that has the former name of the job's LUN *renamed; or NULL. Owned by cfg. */

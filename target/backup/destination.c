@@ -3,8 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
-#include <isa-l.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -23,9 +21,6 @@ enum {
 	KEYGEN_MS = 120000,
 	EXIT_MS = 2000,
 	EXIT_POLL_MS = 2,
-	ERRORS_MAX = 280,
-	TAG_SIZE = 18,
-	IDENTITIES_MAX = 5, /* sshd allows six attempts by default */
 	SOCKET_BUFFER = 2 * LINK_DATA_MAX,
 };
 
@@ -54,11 +49,9 @@ static int start_process(struct destination *d, const char *const argv[], struct
 }
 
 /* It gets time to store what it has received. errors: the end of its messages, as one line. */
-static void end_process(struct destination *d, char errors[ERRORS_MAX])
+static void end_process(struct destination *d, char errors[CLIENT_ERRORS_MAX])
 {
 	unsigned ms = 0;
-	off_t size;
-	ssize_t n;
 
 	close(d->link.in);
 	for (; ms < EXIT_MS && !waitpid(d->pid, NULL, WNOHANG); ms += EXIT_POLL_MS)
@@ -66,21 +59,14 @@ static void end_process(struct destination *d, char errors[ERRORS_MAX])
 	if (ms >= EXIT_MS)
 		command_kill(d->pid);
 	d->pid = 0;
-	size = lseek(d->errors, 0, SEEK_END);
-	n = pread(d->errors, errors, ERRORS_MAX - 1, size < ERRORS_MAX ? 0 : size - ERRORS_MAX + 1);
-	while (n > 0 && strchr("\r\n.", errors[n - 1]))
-		n--;
-	errors[n > 0 ? n : 0] = '\0';
-	for (char *c = errors; *c; c++)
-		if (*c < ' ' || *c > '~')
-			*c = ' ';
+	client_errors(d->errors, errors);
 	close(d->errors);
 	link_free(&d->link);
 }
 
 void destination_close(struct destination *d)
 {
-	char errors[ERRORS_MAX];
+	char errors[CLIENT_ERRORS_MAX];
 
 	if (d->pid)
 		end_process(d, errors);
@@ -101,6 +87,8 @@ static int check_frame(const struct destination *d, const struct frame *f, struc
 			      : !strcmp(code, "not_found") ? "not_found"
 							   : "failed",
 			      NULL, "%s: %s", d->to, text);
+	if (strstr(text, "cannot write to this directory: Permission denied"))
+		e->hint = "check that its file system is mounted, and that this user owns it";
 	json_decref(answer);
 	return err;
 }
@@ -108,7 +96,8 @@ static int check_frame(const struct destination *d, const struct frame *f, struc
 static const char *advice_for(const char *errors)
 {
 	if (strstr(errors, "Permission denied"))
-		return "add the line that 'holdfast backup key' prints to authorized_keys there";
+		return "add this server's SSH key to authorized_keys there ('holdfast backup key' "
+		       "prints the line)";
 	if (strstr(errors, "Host key verification failed"))
 		return "if that server was reinstalled, remove it from backup-ssh/known_hosts in "
 		       "state_dir";
@@ -122,7 +111,7 @@ static const char *advice_for(const char *errors)
 
 int destination_failed(struct destination *d, int err, struct snapshot_error *e)
 {
-	char errors[ERRORS_MAX];
+	char errors[CLIENT_ERRORS_MAX];
 	struct frame f;
 
 	if (err == -ECANCELED)
@@ -187,15 +176,6 @@ static int run_keygen(struct snapshot_command *c, struct snapshot_error *e)
 	return err;
 }
 
-static void tag_of(const char *directory, char tag[TAG_SIZE])
-{
-	char *normal = path_join("/", directory);
-
-	snprintf(tag, TAG_SIZE, "-%016" PRIx64,
-		 crc64_ecma_refl(0, (const uint8_t *)normal, strlen(normal)));
-	free(normal);
-}
-
 static int create_key(const struct destination *d, const char *key, const char *tag,
 		      struct snapshot_error *e)
 {
@@ -217,15 +197,18 @@ static int find_key(const struct destination *d, const char *suffix, const char 
 		    char key[PATH_MAX], struct snapshot_error *e)
 {
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-	char file[sizeof("id_ed25519") + TAG_SIZE];
+	char file[sizeof("id_ed25519") + CLIENT_TAG_SIZE];
 	int err;
 
 	snprintf(file, sizeof(file), "id_ed25519%s", suffix);
 	snprintf(key, PATH_MAX, SSH_DIR "/%s", d->state_dir, file);
 	pthread_mutex_lock(&lock);
 	err = ssh_files_sync_key(d->state_dir, file, e);
-	if (!err && tag && access(key, F_OK))
-		err = create_key(d, key, tag, e) ?: ssh_files_sync_key(d->state_dir, file, e);
+	if (!err && tag && access(key, F_OK)) {
+		err = errno == ENOENT ? create_key(d, key, tag, e)
+				      : snapshot_io_error(e, -errno, "read", key);
+		err = err ?: ssh_files_sync_key(d->state_dir, file, e);
+	}
 	pthread_mutex_unlock(&lock);
 	return err;
 }
@@ -233,7 +216,7 @@ static int find_key(const struct destination *d, const char *suffix, const char 
 int destination_key(struct destination *d, uint64_t min_age_s, char line[DESTINATION_KEY_MAX],
 		    struct snapshot_error *e)
 {
-	char key[PATH_MAX], tag[TAG_SIZE], age[24], option[40] = "";
+	char key[PATH_MAX], tag[CLIENT_TAG_SIZE], age[24], option[40] = "";
 	struct snapshot_command c = { .text = "ssh-keygen -y -f \"$HOLDFAST_PATH\"", .path = key };
 	struct destination_address a;
 	int err;
@@ -242,7 +225,7 @@ int destination_key(struct destination *d, uint64_t min_age_s, char line[DESTINA
 	if (!*a.login)
 		return snapshot_fail(e, -EINVAL, "refused", NULL,
 				     "%s is on this server, and needs no key", d->to);
-	tag_of(a.directory, tag);
+	client_key_tag(a.directory, tag);
 	err = find_key(d, "", tag, key, e) ?: run_keygen(&c, e);
 	if (!err && !strstr(c.output, tag))
 		err = find_key(d, tag, tag, key, e) ?: run_keygen(&c, e);
@@ -256,109 +239,40 @@ int destination_key(struct destination *d, uint64_t min_age_s, char line[DESTINA
 	return err;
 }
 
-/* The keys that ssh offers, in order. */
-struct identities {
-	char paths[IDENTITIES_MAX][PATH_MAX + sizeof(SSH_OWN_SUFFIX)];
-	unsigned n;
-};
-
-static void offer_if_present(struct identities *ids, const char *key, const char *suffix)
+/* Fetches the shared keys that ssh may offer for the directory, and creates the default one. */
+static int prepare_ssh(const struct destination *d, const char *directory, struct snapshot_error *e)
 {
-	snprintf(ids->paths[ids->n], sizeof(ids->paths[0]), "%s%s", key, suffix);
-	ids->n += !access(ids->paths[ids->n], F_OK);
-}
-
-/* A line also covers the directories below its own. */
-static int find_identities(const struct destination *d, const char *directory,
-			   struct identities *ids, struct snapshot_error *e)
-{
-	char key[PATH_MAX], tag[TAG_SIZE], *dir = path_join("/", directory);
+	char key[PATH_MAX], tag[CLIENT_TAG_SIZE], *dir = path_join("/", directory);
 	int err = 0;
 
-	for (char *end = strchr(dir, '\0'); !err && end && ids->n < IDENTITIES_MAX - 2;
-	     end = strrchr(dir, '/')) {
+	for (char *end = strchr(dir, '\0'); !err && end; end = strrchr(dir, '/')) {
 		*end = '\0';
-		tag_of(*dir ? dir : "/", tag);
+		client_key_tag(*dir ? dir : "/", tag);
 		err = find_key(d, tag, NULL, key, e);
-		offer_if_present(ids, key, "");
 	}
 	free(dir);
-	tag_of(directory, tag);
+	client_key_tag(directory, tag);
 	err = err ?: find_key(d, "", tag, key, e);
-	if (err)
-		return err;
-	offer_if_present(ids, key, "");
-	offer_if_present(ids, key, SSH_OWN_SUFFIX);
-	return 0;
+	if (!err)
+		ssh_files_sync_hosts(d->state_dir);
+	return err;
 }
 
 /* ---- open ------------------------------------------------------------------------------------ */
 
-static int start_ssh(struct destination *d, const struct destination_address *a,
-		     struct snapshot_error *e)
-{
-	struct identities ids = { .n = 0 };
-	char config[PATH_MAX], hosts[PATH_MAX];
-	const char *argv[32] = { "ssh",
-				 "-T",
-				 "-F",
-				 config,
-				 "-o",
-				 hosts,
-				 "-oBatchMode=yes",
-				 "-oIdentitiesOnly=yes",
-				 "-oLogLevel=ERROR",
-				 "-oStrictHostKeyChecking=accept-new",
-				 "-oConnectTimeout=30",
-				 "-oServerAliveInterval=30" };
-	const char *const rest[] = { "-p",	  a->port, "--", a->login, "holdfast backup serve",
-				     a->directory };
-	const int err = find_identities(d, a->directory, &ids, e);
-	size_t n = 0;
-
-	if (err)
-		return err;
-	ssh_files_sync_hosts(d->state_dir);
-	while (argv[n])
-		n++;
-	for (unsigned i = 0; i < ids.n; i++) {
-		argv[n++] = "-i";
-		argv[n++] = ids.paths[i];
-	}
-	for (size_t i = *a->port ? 0 : 2; i < sizeof(rest) / sizeof(rest[0]); i++)
-		argv[n++] = rest[i];
-	snprintf(hosts, sizeof(hosts), "UserKnownHostsFile=\"" SSH_DIR "/known_hosts\"",
-		 d->state_dir);
-	snprintf(config, sizeof(config), SSH_DIR "/config", d->state_dir);
-	if (access(config, F_OK))
-		snprintf(config, sizeof(config), "none");
-	return start_process(d, argv, e);
-}
-
-/* `holdfast` is beside the daemon, in ../bin as after `make install`, or in PATH. */
-static int start_local(struct destination *d, struct snapshot_error *e)
-{
-	static const char *const places[] = { "holdfast", "../bin/holdfast" };
-	const char *argv[] = { "holdfast", "backup", "serve", d->to, NULL };
-	char path[PATH_MAX + 32] = "";
-	char *slash = readlink("/proc/self/exe", path, PATH_MAX) > 0 ? strrchr(path, '/') : NULL;
-
-	for (unsigned i = 0; slash && argv[0] != path && i < 2; i++) {
-		snprintf(slash, 32, "/%s", places[i]);
-		if (!access(path, X_OK))
-			argv[0] = path;
-	}
-	return start_process(d, argv, e);
-}
-
 int destination_open(struct destination *d, bool write, struct snapshot_error *e)
 {
+	struct client_command command;
 	struct destination_address a;
+	char key_dir[PATH_MAX];
 	json_t *answer = NULL;
 	int err;
 
 	text_destination(d->to, &a);
-	err = *a.login ? start_ssh(d, &a, e) : start_local(d, e);
+	err = *a.login ? prepare_ssh(d, a.directory, e) : 0;
+	snprintf(key_dir, sizeof(key_dir), SSH_DIR, d->state_dir);
+	client_command(&command, d->to, key_dir);
+	err = err ?: start_process(d, command.argv, e);
 	if (!err)
 		err = destination_call(d,
 				       json_pack("{s:s, s:i, s:s, s:b}", "op", "hello", "protocol",
@@ -366,6 +280,7 @@ int destination_open(struct destination *d, bool write, struct snapshot_error *e
 						 write),
 				       &answer, e);
 	d->not_mounted = json_is_true(json_object_get(answer, "not_mounted"));
+	d->has_configs = json_is_true(json_object_get(answer, "configs"));
 	if (!err && *a.login) /* ssh may have added it */
 		ssh_files_sync_hosts(d->state_dir);
 	json_decref(answer);

@@ -29,6 +29,7 @@ struct destination {
 	pid_t pid;	  /* 0: closed */
 	int errors;	  /* its standard error */
 	bool not_mounted; /* from its answer to "hello" */
+	bool has_configs; /* likewise */
 };
 
 /* write: the directory must be writable, and is created. destination_close() is due. */

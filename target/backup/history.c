@@ -2,7 +2,9 @@
 #include "target/backup/history.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "target/backup/policy.h"
 #include "target/base/hex.h"
@@ -13,11 +15,14 @@
 #include "target/state/state_json.h"
 
 #define HISTORY_FILE "%s/backups.json"
+#define KEPT_FILE    HISTORY_FILE ".unreadable"
 
 enum { FORMAT = 1, DAMAGED_LUNS_MAX = 16 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* never held across I/O */
 static json_t *entries;
+static char owner[17];
+static bool unreadable; /* the file has yet to be set aside; after the start, under file_lock */
 
 /* Its LUNs may have versions, so a run must not take an empty destination for a new one. */
 static json_t *entry_of_lost_history(const struct config_backup *b, const char *why)
@@ -40,7 +45,7 @@ void backup_history_lost(const struct config_backup *b, const char *why)
 
 void backup_history_load(const struct config *cfg)
 {
-	char path[PATH_MAX], why[SNAPSHOT_TEXT_MAX];
+	char path[PATH_MAX], kept[PATH_MAX], why[SNAPSHOT_TEXT_MAX];
 	json_t *file = NULL;
 	int err;
 
@@ -48,8 +53,14 @@ void backup_history_load(const struct config *cfg)
 	err = cfg->nbackups ? state_json_load(path, "holdfast_backups", FORMAT, &file) : -ENOENT;
 	if (!err && !json_is_object(json_object_get(file, "jobs")))
 		err = -EBADMSG;
+	unreadable = err && err != -ENOENT;
+	snprintf(kept, sizeof(kept), KEPT_FILE, cfg->state_dir);
+	/* It was set aside, but no new one was written. */
+	if (cfg->nbackups && err == -ENOENT && !access(kept, F_OK))
+		err = -EIO;
 	entries = json_object();
 	json_object_update(entries, json_object_get(file, "jobs"));
+	snprintf(owner, sizeof(owner), "%s", json_get_text(file, "owner"));
 	json_decref(file);
 	if (!err || err == -ENOENT)
 		return;
@@ -58,6 +69,18 @@ void backup_history_load(const struct config *cfg)
 	snprintf(why, sizeof(why), "%.300s %s", path, state_json_problem(err));
 	for (unsigned i = 0; i < cfg->nbackups; i++)
 		backup_history_lost(&cfg->backups[i], why);
+}
+
+/* The file may be intact, and no run brings back its owner or the former names of LUNs. */
+static int keep_unreadable(const struct config *cfg, const char *path)
+{
+	char kept[PATH_MAX];
+
+	snprintf(kept, sizeof(kept), KEPT_FILE, cfg->state_dir);
+	if (unreadable && rename(path, kept) && errno != ENOENT)
+		return -errno;
+	unreadable = false;
+	return 0;
 }
 
 void backup_history_save(const struct config *cfg)
@@ -70,9 +93,10 @@ void backup_history_save(const struct config *cfg)
 	snprintf(path, sizeof(path), HISTORY_FILE, cfg->state_dir);
 	pthread_mutex_lock(&file_lock);
 	pthread_mutex_lock(&lock);
-	file = json_pack("{s:i, s:o}", "holdfast_backups", FORMAT, "jobs", json_deep_copy(entries));
+	file = json_pack("{s:i, s:o, s:o}", "holdfast_backups", FORMAT, "jobs",
+			 json_deep_copy(entries), "owner", json_text(owner));
 	pthread_mutex_unlock(&lock);
-	err = state_json_store(path, file);
+	err = keep_unreadable(cfg, path) ?: state_json_store(path, file);
 	pthread_mutex_unlock(&file_lock);
 	if (err)
 		log_warn("event=backup_history path=%s msg=\"cannot write it: %s\"", LOG_Q(path),
@@ -106,13 +130,57 @@ static json_t *skipped_of(const struct config_backup *b, const json_t *entry)
 
 json_t *backup_skipped_luns(const struct config_backup *b)
 {
-	json_t *list = skipped_of(b, lock_entry(b, false)), *item;
-	size_t i;
+	json_t *list = skipped_of(b, lock_entry(b, false));
 
 	pthread_mutex_unlock(&lock);
-	json_array_foreach(list, i, item)
-		json_array_set(list, i, json_object_get(item, "name"));
 	return list;
+}
+
+json_t *backup_skip_json(const char *lun, bool unavailable, const struct snapshot_error *why)
+{
+	char name[LU_NAME_MAX + 8], text[SNAPSHOT_TEXT_MAX + sizeof(name)];
+	bool named;
+
+	snprintf(name, sizeof(name), "LUN %s ", lun);
+	snprintf(text, sizeof(text), "LUN %s: %s", lun, why->text);
+	named = strstr(why->text, name) || !strncmp(why->text, text, strlen(name));
+	return json_pack("{s:s, s:b, s:b, s:o, s:s}", "name", lun, "unavailable", unavailable,
+			 "retry", !unavailable && strcmp(why->code, "needs_force"), "error",
+			 json_text(named ? why->text : text), "advice",
+			 why->hint ?: "correct the cause, and use 'holdfast backup run'");
+}
+
+static bool needs_retry(const struct config_backup *b, const json_t *entry)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach(json_object_get(entry, "skipped"), i, item)
+		if (json_is_true(json_object_get(item, "retry")) &&
+		    config_backup_has(b, json_get_text(item, "name")))
+			return true;
+	return false;
+}
+
+bool backup_history_is_other_disk(const struct config_backup *b, const char *lun,
+				  const uint8_t uuid[16])
+{
+	const char *known = json_get_text(json_object_get(lock_entry(b, false), "names"), lun);
+	char text[33];
+	bool other;
+
+	hex_put(text, uuid, 16);
+	other = *known && strcmp(known, text);
+	pthread_mutex_unlock(&lock);
+	return other;
+}
+
+bool backup_history_is_medium(const struct config_backup *b, const json_t *answer)
+{
+	const uint64_t id = json_get_int(json_object_get(lock_entry(b, false), "medium"), "id");
+
+	pthread_mutex_unlock(&lock);
+	return !id || id == json_get_int(answer, "medium");
 }
 
 bool backup_history_awaits(const struct config_backup *b, bool (*fn)(const char *lun))
@@ -194,13 +262,24 @@ static json_t *names_after(const struct backup_run *r, json_t *before)
 	json_object_foreach(before, name, uuid)
 		if (config_backup_has(r->job, name) || renamed_to(r->cfg, r->job, uuid))
 			json_object_set(names, name, uuid);
-	for (unsigned i = 0; i < r->nsets && i < r->job->nlisted; i++)
-		json_put_hex(names, r->sets[i]->l->name, r->sets[i]->uuid,
-			     sizeof(r->sets[i]->uuid));
+	for (unsigned i = 0; i < r->nsets; i++)
+		if (!json_find_named(r->skipped, r->sets[i]->l->name))
+			json_put_hex(names, r->sets[i]->l->name, r->sets[i]->uuid,
+				     sizeof(r->sets[i]->uuid));
 	return names;
 }
 
 /* ---- the status ------------------------------------------------------------------------------ */
+
+/* 0 if a listed LUN has not been tried. A target's new LUN waits for the next run. */
+static int64_t last_success(const struct config_backup *b, const json_t *entry)
+{
+	for (unsigned i = 0; i < b->nlisted; i++)
+		if (!json_has_text(json_object_get(entry, "luns"), b->luns[i]) &&
+		    !json_find_named(json_object_get(entry, "skipped"), b->luns[i]))
+			return 0;
+	return (int64_t)json_get_int(entry, "success");
+}
 
 /* Times in the future mean that the clock was set back, and postpone nothing. */
 static int64_t next_run(const struct config_backup *b, const json_t *entry, int64_t success,
@@ -210,10 +289,16 @@ static int64_t next_run(const struct config_backup *b, const json_t *entry, int6
 	const int64_t tried = (int64_t)json_get_int(entry, "tried");
 	const unsigned attempts = (unsigned)json_get_int(entry, "attempts");
 	const int64_t last = attempts ? tried : success;
+	const int64_t retry =
+		tried + policy_retry_delay(b, (unsigned)json_get_int(entry, "retries"));
 
 	if (attempts && !json_is_true(json_object_get(entry, "cancelled")))
 		return tried > now ? now : tried + policy_retry_delay(b, attempts);
-	return interval_has(current, last) ? current.end : now;
+	if (!interval_has(current, last))
+		return now;
+	if (attempts || !needs_retry(b, entry))
+		return current.end;
+	return tried > now ? now : retry < current.end ? retry : current.end;
 }
 
 static void describe_damage(const struct config_backup *b, const json_t *entry,
@@ -253,15 +338,14 @@ void backup_history_status(const struct config_backup *b, bool running, struct b
 	const int64_t now = snapshot_now();
 
 	*out = (struct backup_status){ .running = running,
-				       .success = (int64_t)json_get_int(entry, "success"),
+				       .success = last_success(b, entry),
 				       .duration = (int64_t)json_get_int(entry, "duration"),
 				       .sent = json_get_int(entry, "sent") };
 	out->not_mounted = json_is_true(json_object_get(entry, "not_mounted"));
-	/* A target's new LUN waits for the next run. */
-	for (unsigned i = 0; i < b->nlisted; i++)
-		if (!json_has_text(json_object_get(entry, "luns"), b->luns[i]) &&
-		    !json_find_named(json_object_get(entry, "skipped"), b->luns[i]))
-			out->success = 0;
+	out->since = (int64_t)(json_get_int(entry, "success") ?: json_get_int(entry, "first"));
+	out->overdue = out->success && policy_is_overdue(b, out->success, out->duration, now);
+	out->min_age = json_get_int(json_object_get(entry, "medium"), "min_age");
+	out->damaged = (unsigned)json_object_size(json_object_get(entry, "damage"));
 	out->next = b->manual ? 0 : next_run(b, entry, out->success, now);
 	if (!*error && b->manual && !running && json_get_int(entry, "attempts"))
 		error = "its last run was interrupted";
@@ -273,62 +357,132 @@ void backup_history_status(const struct config_backup *b, bool running, struct b
 		report_skipped(b, entry, out);
 	pthread_mutex_unlock(&lock);
 	if (!b->nluns)
-		*out = (struct backup_status){ .state = BACKUP_OK, .running = running };
+		*out = (struct backup_status){ .state = BACKUP_NONE, .running = running };
 	else if (*out->error)
 		out->state = BACKUP_FAILED;
 	else if (!out->success)
 		out->state = BACKUP_NONE;
-	else if (policy_is_overdue(b, out->success, out->duration, now))
+	else if (out->overdue)
 		out->state = BACKUP_OVERDUE;
 }
 
 /* ---- changes --------------------------------------------------------------------------------- */
 
-bool backup_history_begin(const struct config_backup *b)
+static void prepare_run(struct backup_run *r, const json_t *entry, int64_t now)
 {
-	json_t *entry = lock_entry(b, true);
-	const uint64_t attempts = json_get_int(entry, "attempts");
+	const struct config_backup *b = r->job;
+	const struct interval current = interval_around(b->every, text_time_of_day(b->at), now);
+	json_t *skipped = skipped_of(b, entry);
 
-	json_put_int(entry, "attempts", attempts + 1);
-	json_put_int(entry, "tried", (uint64_t)snapshot_now());
-	json_object_del(entry, "cancelled");
-	pthread_mutex_unlock(&lock);
-	return attempts;
+	r->retry = json_get_int(entry, "attempts") || needs_retry(b, entry);
+	snprintf(r->owner, sizeof(r->owner), "%s", json_get_text(entry, "owner"));
+	r->success = (int64_t)json_get_int(entry, "success");
+	r->unowned = (int64_t)json_get_int(entry, "unowned");
+	r->known = json_deep_copy(json_object_get(entry, "luns"));
+	r->medium = json_deep_copy(json_object_get(entry, "medium"));
+	if (r->scheduled && json_array_size(skipped) && !json_get_int(entry, "attempts") &&
+	    interval_has(current, last_success(b, entry)))
+		r->wanted = json_incref(skipped);
+	json_decref(skipped);
 }
 
-void backup_history_succeeded(const struct backup_run *r, int64_t duration)
+void backup_history_begin(const struct config_backup *b, struct backup_run *r)
 {
-	json_t *entry = lock_entry(r->job, true), *luns = json_array();
-	json_t *names = names_after(r, json_object_get(entry, "names"));
-	const uint64_t serial = json_get_int(entry, "serial");
-	json_t *damage = json_incref(json_object_get(entry, "damage"));
+	json_t *entry = lock_entry(b, true);
+	const int64_t now = snapshot_now();
+
+	if (!*owner)
+		snprintf(owner, sizeof(owner), "%016" PRIx64, snapshot_random());
+	if (!*json_get_text(entry, "owner")) {
+		json_put_string(entry, "owner", owner);
+		json_put_int(entry, "unowned", json_get_int(entry, "success"));
+	}
+	if (r)
+		prepare_run(r, entry, now);
+	json_put_int(entry, "first", json_get_int(entry, "first") ?: (uint64_t)now);
+	json_put_int(entry, "attempts", json_get_int(entry, "attempts") + 1);
+	json_put_int(entry, "tried", (uint64_t)now);
+	json_object_del(entry, "cancelled");
+	pthread_mutex_unlock(&lock);
+}
+
+static void record_skipped(const struct backup_run *r, json_t *entry)
+{
+	json_t *skipped = json_deep_copy(r->skipped), *item;
+	size_t i;
+
+	/* A verification during a retry may have added one. */
+	json_array_foreach(json_object_get(entry, "skipped"), i, item)
+		if (r->gave_up && !json_find_named(skipped, json_get_text(item, "name")))
+			json_array_append(skipped, item);
+	json_array_foreach(skipped, i, item) {
+		const char *name = json_get_text(item, "name");
+		const json_t *before = json_find_named(json_object_get(entry, "skipped"), name);
+		const int64_t success = json_has_text(r->known, name) ? r->success : 0;
+
+		json_put_int(item, "since",
+			     json_get_int(before, "since")
+				     ?: (uint64_t)(success ?: snapshot_now()));
+		log_warn("event=backup_warning job=%s msg=%s", r->job->name,
+			 LOG_Q(json_get_text(item, "error")));
+	}
+	json_object_set_new(entry, "skipped", skipped);
+	json_put_int(entry, "retries",
+		     needs_retry(r->job, entry) ? json_get_int(entry, "retries") + 1 : 0);
+}
+
+static void record_success(const struct backup_run *r, json_t *entry, int64_t duration)
+{
+	json_t *luns = json_array();
 
 	for (unsigned i = 0; i < r->job->nluns; i++) {
 		const char *name = r->job->luns[i];
 		const json_t *skipped = json_find_named(r->skipped, name);
+		const bool refused = !json_is_true(json_object_get(skipped, "unavailable")) &&
+				     !json_is_true(json_object_get(skipped, "retry"));
 
-		if (skipped)
-			log_warn("event=backup_warning job=%s msg=%s", r->job->name,
-				 LOG_Q(json_get_text(skipped, "error")));
-		if (!skipped || (json_is_true(json_object_get(skipped, "unavailable")) &&
-				 json_has_text(r->known, name)))
+		if (!skipped || (!refused && json_has_text(r->known, name)))
 			json_array_append_new(luns, json_string(name));
 	}
-	json_object_clear(entry);
-	if (damage)
-		json_object_set_new(entry, "damage", damage);
-	json_object_set_new(entry, "names", names);
-	json_object_set_new(entry, "skipped", json_deep_copy(r->skipped));
-	json_put_bool(entry, "not_mounted", r->not_mounted);
-	if (serial)
-		json_put_int(entry, "serial", serial);
-	json_put_string(entry, "to", r->job->to);
 	json_object_set_new(entry, "luns", luns);
+	json_object_set_new(entry, "names", names_after(r, json_object_get(entry, "names")));
+	json_object_set_new(entry, "medium", json_deep_copy(r->medium));
+	json_put_bool(entry, "not_mounted", r->not_mounted);
 	json_put_int(entry, "success", (uint64_t)r->instant);
 	json_put_int(entry, "duration", (uint64_t)duration);
 	json_put_int(entry, "sent", r->sent);
 	json_put_string(entry, "warning", r->warning);
+}
+
+void backup_history_ended(const struct backup_run *r, int64_t duration)
+{
+	json_t *entry = lock_entry(r->job, true);
+
+	record_skipped(r, entry);
+	if (!r->gave_up)
+		record_success(r, entry, duration);
+	json_put_int(entry, "tried", (uint64_t)snapshot_now());
+	json_object_del(entry, "attempts");
+	json_object_del(entry, "error");
+	json_object_del(entry, "advice");
 	pthread_mutex_unlock(&lock);
+}
+
+void backup_history_lun_failed(const struct config_backup *b, const char *lun, uint64_t good,
+			       const struct snapshot_error *e)
+{
+	json_t *item = backup_skip_json(lun, false, e), *entry = lock_entry(b, true);
+	json_t *skipped = skipped_of(b, entry);
+
+	json_put_int(item, "since", good ?: json_get_int(entry, "success"));
+	if (!json_find_named(skipped, lun))
+		json_array_append(skipped, item);
+	json_decref(item);
+	json_object_set_new(entry, "skipped", skipped);
+	json_put_int(entry, "retries", 1);
+	json_put_int(entry, "tried", (uint64_t)snapshot_now());
+	pthread_mutex_unlock(&lock);
+	log_error("event=backup_failed job=%s msg=%s", b->name, LOG_Q(e->text));
 }
 
 void backup_history_failed(const struct config_backup *b, const struct snapshot_error *e,

@@ -2,17 +2,23 @@
 /*
  * The results of each job's runs, for the schedule and the status.
  *
- * Format 1 of backups.json in state_dir: {"holdfast_backups": 1, "jobs": {NAME: ENTRY}}. An entry
- * has these members; times are seconds since 1970:
+ * Format 1 of backups.json in state_dir: {"holdfast_backups": 1, "jobs": {NAME: ENTRY}, "owner":
+ * that of new entries}. An entry has these members; times are seconds since 1970:
  *
  *	to			the destination for which the others hold
+ *	owner			random; it tells this server's or cluster's versions from others
+ *	unowned			the last success before it had an owner, with 0.5.0; or 0
  *	luns			those that have a version there
- *	success			the instant of the last successful run
+ *	first			when the first run began
+ *	success			the instant of the last run in which a LUN has succeeded
  *	duration, sent, warning	of that run
  *	not_mounted		likewise (backup.h)
- *	skipped			its LUNs without a new version: "name", "error", "advice", and
- *				"unavailable" (offline or not open; otherwise the disk was refused)
- *	names			{NAME: UUID}: present and former names of the job's listed LUNs
+ *	medium			likewise: "mount", "id" and "min_age" (repository/serve.h)
+ *	skipped			the LUNs without a good version of that instant: "name", "error",
+ *				"advice", "unavailable" (offline or not open), "retry" (neither that
+ *				nor refused), and "since" (its last success, or else first failure)
+ *	retries			how many runs in a row have left a LUN to retry
+ *	names			{NAME: UUID}: of the job's LUNs, and former names of the listed ones
  *	attempts, tried		how many runs have begun since; when the last one began or failed
  *	error, advice		why the last one that ended has failed
  *	cancelled		by the administrator, so it is not retried
@@ -20,7 +26,9 @@
  *	serial			grows with each copy for other gateways (shared_history.h)
  *
  * If the file is lost, each job runs at once. If it cannot be read, each also counts as failed
- * until then. Any thread; only backup_history_load() and backup_history_save() block.
+ * until then, and the next save renames it to backups.json.unreadable.
+ *
+ * Any thread; only backup_history_load() and backup_history_save() block.
  */
 #ifndef TARGET_BACKUP_HISTORY_H
 #define TARGET_BACKUP_HISTORY_H
@@ -40,10 +48,22 @@ json_t *backup_history_luns(const struct config_backup *b);
 bool backup_history_is_current(const struct config_backup *b, const char *lun);
 /* Whether the last run has succeeded, but skipped an unavailable LUN for which fn is true. */
 bool backup_history_awaits(const struct config_backup *b, bool (*fn)(const char *lun));
-/* Returns whether the run before it has not succeeded. */
-bool backup_history_begin(const struct config_backup *b);
-void backup_history_succeeded(const struct backup_run *r, int64_t duration);
-/* Also logs it. Follows backup_history_begin(), or reports that the newest version is unusable. */
+/* Whether the versions under this name are known to be those of another disk. */
+bool backup_history_is_other_disk(const struct config_backup *b, const char *lun,
+				  const uint8_t uuid[16]);
+/* False if the destination's answer is from another disk than that of the last success. */
+bool backup_history_is_medium(const struct config_backup *b, const json_t *answer);
+/* A new item for "skipped". */
+json_t *backup_skip_json(const char *lun, bool unavailable, const struct snapshot_error *why);
+
+/* Counts an attempt. r, which may be NULL, gets what it needs of earlier runs. */
+void backup_history_begin(const struct config_backup *b, struct backup_run *r);
+/* The run has succeeded, or has given up. */
+void backup_history_ended(const struct backup_run *r, int64_t duration);
+/* The newest version of a LUN is unusable. good: the time of its newest good one; or 0. */
+void backup_history_lun_failed(const struct config_backup *b, const char *lun, uint64_t good,
+			       const struct snapshot_error *e);
+/* Also logs it. Follows backup_history_begin(), or reports that the destination is unusable. */
 void backup_history_failed(const struct config_backup *b, const struct snapshot_error *e,
 			   bool cancelled);
 /* Notes which of a LUN's versions (repository/versions.h) are damaged. True: that is new. */

@@ -82,10 +82,12 @@ int lineage_load(struct snapshot_set *s, bool replace_damaged, struct lineage *l
 		return 0;
 	if (err != -EBADMSG && err != -EPROTONOSUPPORT)
 		return snapshot_io_error(e, err, "read", path);
-	return snapshot_fail(e, err, err == -EBADMSG ? "needs_force" : "refused",
-			     err == -EBADMSG ? "'holdfast backup run --force' replaces it"
-					     : "install that version again, or remove it",
-			     "%s %s", path, state_json_problem(err));
+	return snapshot_fail(
+		e, err, err == -EBADMSG ? "needs_force" : "refused",
+		err == -EBADMSG
+			? "run the job anyway with 'holdfast backup run --force', which replaces it"
+			: "install that version again, or remove it",
+		"%s %s", path, state_json_problem(err));
 }
 
 static int store_in_image(struct snapshot_set *s, const json_t *o, const char *path,
@@ -123,7 +125,9 @@ int lineage_migrate(struct snapshot_set *s, struct snapshot_error *e)
 	struct lineage l;
 
 	lineage_path(s, path);
-	return access(path, F_OK) ? 0 : lineage_load(s, false, &l, e) ?: lineage_store(s, &l, e);
+	if (access(path, F_OK) && errno == ENOENT)
+		return 0;
+	return lineage_load(s, false, &l, e) ?: lineage_store(s, &l, e);
 }
 
 /* ---- heads ----------------------------------------------------------------------------------- */
@@ -156,31 +160,55 @@ static void set_head(struct lineage *l, struct lineage_head head)
 	l->heads[0] = head;
 }
 
-bool lineage_continues(const struct lineage *l, const char *to, const json_t *newest)
+static const struct lineage_head *head_at(const struct lineage *l, const char *to)
 {
+	for (const struct lineage_head *h = l->heads; h < l->heads + LINEAGE_HEADS; h++)
+		if (h->time && h->destination == hash_of(to))
+			return h;
+	return NULL;
+}
+
+static bool has_version(const json_t *versions, uint32_t hash)
+{
+	for (size_t i = 0; i < json_array_size(versions); i++)
+		if (version_hash(json_array_get(versions, i)) == hash)
+			return true;
+	return false;
+}
+
+bool lineage_is_behind(const struct lineage *l, const char *to, const json_t *newest)
+{
+	const struct lineage_head *head = head_at(l, to);
+
+	return head && head->time < json_get_int(newest, "time");
+}
+
+bool lineage_continues(const struct lineage *l, const char *to, const json_t *versions)
+{
+	const json_t *newest = json_last(versions);
 	const char *writer = json_get_text(newest, "writer");
+	const bool own = !*writer || !strcmp(writer, l->writer);
 	const uint64_t time = json_get_int(newest, "time");
 	const uint32_t version = version_hash(newest);
-	const struct lineage_head *head = NULL;
+	const struct lineage_head *head = head_at(l, to);
 
-	for (const struct lineage_head *h = l->heads; h < l->heads + LINEAGE_HEADS; h++) {
+	for (const struct lineage_head *h = l->heads; h < l->heads + LINEAGE_HEADS; h++)
 		if (h->version == version || h->previous == version)
 			return true; /* a destination can have several addresses */
-		if (h->destination == hash_of(to))
-			head = h;
-	}
-	/* The newest versions were deleted, or the destination was rolled back. */
-	if (head && json_get_int(newest, "sequence") < head->sequence && time <= head->time)
+	/* The destination was rotated or rolled back, or its newest versions were deleted. */
+	if (head && time <= head->time && !has_version(versions, head->version) &&
+	    (own || time <= l->since))
 		return true;
 	/* It was restored from another destination. */
 	if (time <= l->since && (!head || head->time < l->since))
 		return true;
 	/* Version 0.4.0 has recorded no head, or it was dropped for newer ones. */
-	return !head && (!*writer || !strcmp(writer, l->writer));
+	return !head && own;
 }
 
-bool lineage_replaces_writer(const struct lineage *l, const char *to, const json_t *newest)
+bool lineage_replaces_writer(const struct lineage *l, const char *to, const json_t *versions)
 {
+	const json_t *newest = json_last(versions);
 	struct snapshot_set **sets = NULL;
 	const int n = l->restored ? snapshot_sets(&sets) : 0;
 	json_t *identity = json_object();
@@ -194,7 +222,7 @@ bool lineage_replaces_writer(const struct lineage *l, const char *to, const json
 		if (!strcmp(json_get_text(identity, "uuid"), json_get_text(newest, "uuid")) &&
 		    !lineage_load(sets[i], false, &other, &e))
 			replaces =
-				!strcmp(other.id, l->id) && lineage_continues(&other, to, newest);
+				!strcmp(other.id, l->id) && lineage_continues(&other, to, versions);
 		snapshot_set_put(sets[i]);
 	}
 	free((void *)sets);

@@ -44,12 +44,14 @@ int lineage_store(struct snapshot_set *s, const struct lineage *l, struct snapsh
 /* Moves the file of a shared LUN into its image, unless that has a lineage. */
 int lineage_migrate(struct snapshot_set *s, struct snapshot_error *e);
 
-/* Below, `to` is a destination, and `newest` the manifest of its newest version. */
+/* Below, `to` is a destination, and `newest` the last of the manifests `versions` there. */
 
 /* Whether the disk, which has the lineage of that version, may add the next one. */
-bool lineage_continues(const struct lineage *l, const char *to, const json_t *newest);
+bool lineage_continues(const struct lineage *l, const char *to, const json_t *versions);
 /* Likewise, for a restored copy that has taken the name of another LUN of this server. Blocks. */
-bool lineage_replaces_writer(const struct lineage *l, const char *to, const json_t *newest);
+bool lineage_replaces_writer(const struct lineage *l, const char *to, const json_t *versions);
+/* Whether the disk has a head there that is older than that version, of whatever lineage. */
+bool lineage_is_behind(const struct lineage *l, const char *to, const json_t *newest);
 /* Adds "writer" to the manifest. Store the lineage before the commit. newest may be NULL. */
 void lineage_will_write(struct lineage *l, const char *to, const json_t *newest, json_t *manifest);
 /* id: the lineage of the restored version. */

@@ -64,6 +64,7 @@ bool policy_holds(const json_t *versions, const json_t *version)
 	const json_t *newest = json_last(versions);
 
 	return json_get_int(version, "series") != json_get_int(newest, "series") ||
+	       json_has_text(json_object_get(newest, "held"), json_get_text(version, "name")) ||
 	       !strcmp(json_get_text(version, "name"), json_get_text(newest, "taken_over"));
 }
 

@@ -15,7 +15,7 @@ int64_t policy_retry_delay(const struct config_backup *b, unsigned attempts);
 /* success: the time of the newest version. duration: of its run; the next may take longer. */
 bool policy_is_overdue(const struct config_backup *b, int64_t success, int64_t duration,
 		       int64_t now);
-/* Whether it is of an earlier series, or the last version before another disk took over. */
+/* Whether it is of an earlier series, or the newest version names it as held (descent.h). */
 bool policy_holds(const json_t *versions, const json_t *version);
 /*
  * Returns a new array with the names of the versions (repository/versions.h) that no rule keeps.

@@ -5,9 +5,11 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "target/backup/config_keeper.h"
 #include "target/backup/history.h"
 #include "target/backup/policy.h"
 #include "target/backup/shared_history.h"
+#include "target/backup/witness.h"
 #include "target/base/json.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
@@ -87,7 +89,7 @@ int request_ask(struct request_task *t, const char *op, json_t *arguments, struc
 	d->link.progress = show_progress;
 	d->link.arg = d->job;
 	json_put_string(arguments, "op", op);
-	json_put_string(arguments, "lun", t->lun);
+	json_put_string(arguments, "lun", t->directory);
 	json_put_string(arguments, "version", t->version);
 	return destination_call(d, arguments, &t->answer, e);
 }
@@ -119,6 +121,25 @@ static int64_t last_success(const struct config_backup *b)
 	return status.state == BACKUP_FAILED && !status.partial ? 0 : status.success;
 }
 
+/* Returns whether the history has changed. A rotated disk rightly lacks the newest version. */
+static bool judge_versions(const struct request_task *t, const struct config_backup *b,
+			   int64_t success)
+{
+	const json_t *newest = json_last(versions_of(t));
+	const bool changed = backup_history_damage(b, t->lun, versions_of(t));
+	struct snapshot_error why;
+
+	if (!version_is_damaged(newest) && ((int64_t)json_get_int(newest, "time") >= success ||
+					    !backup_history_is_medium(b, t->answer)))
+		return changed;
+	snapshot_fail(&why, 0, "failed",
+		      "check the destination's disk; the next run repairs the backup",
+		      "the newest version of LUN %s is damaged or missing", t->lun);
+	backup_history_lun_failed(b, t->lun,
+				  json_get_int(version_newest_good(versions_of(t)), "time"), &why);
+	return true;
+}
+
 /* As request_ask(). The status must not call a job OK whose newest version cannot be restored. */
 static int ask_and_judge(struct request_task *t, const char *op, json_t *arguments,
 			 struct snapshot_error *e)
@@ -126,31 +147,77 @@ static int ask_and_judge(struct request_task *t, const char *op, json_t *argumen
 	const struct config_backup *b = job_of(t);
 	const int64_t success = last_success(b);
 	const int err = request_ask(t, op, arguments, e);
-	const json_t *newest = json_last(versions_of(t));
-	struct snapshot_error why;
 
 	if (!success || success != last_success(b) || !backup_history_is_current(b, t->lun))
 		return err;
-	if (!err && backup_history_damage(b, t->lun, versions_of(t)))
+	if (err == -EREMOTEIO && !strcmp(op, "verify") && strcmp(e->code, "not_found")) {
+		backup_history_failed(b, e, false);
 		shared_history_save(t->cfg, b);
-	if (err == -EREMOTEIO && !strcmp(op, "verify") && strcmp(e->code, "not_found"))
-		why = *e;
-	else if (!err && (*json_get_text(newest, "damaged") ||
-			  (int64_t)json_get_int(newest, "time") < success))
-		snapshot_fail(&why, 0, "failed", NULL,
-			      "the newest version of LUN %s is damaged or missing", t->lun);
-	else
+	} else if (!err && judge_versions(t, b, success)) {
+		shared_history_save(t->cfg, b);
+	}
+	return err;
+}
+
+/* Sets *time to that of the newest version in t->directory, if this has our witness t->lun. */
+static int probe_witness(struct request_task *t, uint64_t *time, struct snapshot_error *e)
+{
+	int err = request_ask(t, "list", json_object(), e);
+	const json_t *newest = json_last(versions_of(t));
+	json_t *copy;
+
+	if (err || strcmp(json_get_text(newest, "lun"), t->lun) != 0 ||
+	    (t->job && strcmp(json_get_text(newest, "job"), t->job->name) != 0) ||
+	    (*t->version && !json_find_named(versions_of(t), t->version)))
 		return err;
-	backup_history_failed(b, &why, false);
-	shared_history_save(t->cfg, b);
+	err = config_keeper_get(false, &t->destination.job->cancel, &copy);
+	if (json_equal(json_object_get(newest, "witness_of"), json_object_get(copy, "server")))
+		*time = json_get_int(newest, "time");
+	json_decref(copy);
+	if (!err || err == -ENODATA) /* a server without LUNs has no ID yet */
+		return 0;
+	return snapshot_io_error(e, err, "identify", "this server");
+}
+
+/* A name without a directory may be that of a witness, also of a deleted one. */
+static int find_directory(struct request_task *t, struct snapshot_error *e)
+{
+	const char *found = t->lun;
+	json_t *names = NULL;
+	uint64_t newest = 0;
+	int err = 0;
+
+	if (!job_of(t)) {
+		err = request_ask(t, "luns", json_object(), e);
+		if (!json_has_text(json_object_get(t->answer, "luns"), t->lun))
+			names = json_incref(json_object_get(t->answer, "luns"));
+	}
+	for (size_t i = 0; !err && i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i)) ?: "";
+		uint64_t time = 0;
+
+		snprintf(t->directory, sizeof(t->directory), "%s", name);
+		err = backup_is_witness_directory(name) ? probe_witness(t, &time, e) : 0;
+		if (time > newest) {
+			newest = time;
+			found = name;
+		}
+		if (err == -EREMOTEIO) { /* it may belong to another user */
+			destination_close(&t->destination);
+			err = destination_open(&t->destination, false, e);
+		}
+	}
+	memmove(t->directory, found, strlen(found) + 1);
+	json_decref(names);
 	return err;
 }
 
 int request_version(struct request_task *t, const char *op, json_t **version,
 		    struct snapshot_error *e)
 {
-	const int err = ask_and_judge(t, op, json_object(), e);
+	int err = *t->directory ? 0 : find_directory(t, e);
 
+	err = err ?: ask_and_judge(t, op, json_object(), e);
 	*version = NULL;
 	if (err)
 		return err;
@@ -173,6 +240,8 @@ static int report_lun(struct request_task *t, const char *op, json_t *list,
 
 	for (size_t i = 0; !err && i < json_array_size(versions_of(t)); i++) {
 		v = json_array_get(versions_of(t), i);
+		if (backup_is_witness_directory(t->lun) && json_object_get(v, "witness_of"))
+			json_object_set(v, "witness", json_object_get(v, "lun"));
 		json_put_string(v, "lun", t->lun);
 		json_put_string(v, "state",
 				*json_get_text(v, "damaged")	  ? "damaged"
@@ -186,32 +255,82 @@ static int report_lun(struct request_task *t, const char *op, json_t *list,
 	return err;
 }
 
-/* must_exist: each LUN needs a version. */
+/* Adds the LUNs at the destination, also removed ones; for a job not those of any job. */
+static int add_stored_luns(struct request_task *t, json_t *names, struct snapshot_error *e)
+{
+	const int err = request_ask(t, "luns", json_object(), e);
+	json_t *name;
+	size_t i;
+
+	json_array_foreach(json_object_get(t->answer, "luns"), i, name) {
+		snprintf(t->lun, sizeof(t->lun), "%s", json_string_value(name) ?: "");
+		if (!t->job || (!job_of(t) && !backup_is_witness_directory(t->lun)))
+			json_array_append(names, name);
+	}
+	return err;
+}
+
+static void add_witnesses(const struct request_task *t, json_t *names)
+{
+	for (unsigned i = 0; i < t->cfg->ntargets; i++)
+		for (unsigned k = 0; k < t->cfg->targets[i].nluns; k++) {
+			const struct config_lun *l = &t->cfg->targets[i].luns[k];
+
+			if (backup_saves_witness(t->job, l))
+				json_array_append_new(names, json_string(l->name));
+		}
+}
+
+/* A target's new LUN waits for the next run. A job's directory may have those of other users. */
+static bool is_failure(const struct request_task *t, size_t index, int err, bool must_exist)
+{
+	if (err == -ENODATA)
+		return must_exist &&
+		       (index < t->job->nlisted || backup_history_is_current(t->job, t->lun));
+	return !t->job || must_exist || index < t->job->nluns;
+}
+
+/* must_exist: only the job's LUNs, and each needs a version. One that fails hides no other. */
 static int report_luns(struct request_task *t, const char *op, bool must_exist,
 		       struct snapshot_error *e)
 {
-	json_t *list = json_array(), *names;
-	int err;
+	json_t *list = json_array(), *names, *errors;
+	struct snapshot_error why;
+	int err, failure = 0;
 
 	if (json_object_set_new(t->destination.job->output, "versions", list))
 		return snapshot_no_memory(e);
 	if (*t->lun)
 		return report_lun(t, op, list, e);
-	err = t->job ? 0 : request_ask(t, "luns", json_object(), e);
-	names = json_incref(json_object_get(t->answer, "luns"));
-	for (size_t i = 0; !err && i < (t->job ? t->job->nluns : json_array_size(names)); i++) {
-		const char *listed = json_string_value(json_array_get(names, i)) ?: "";
-
-		snprintf(t->lun, sizeof(t->lun), "%s", t->job ? t->job->luns[i] : listed);
-		err = report_lun(t, op, list, e);
-		/* A target's new LUN waits for the next run. */
-		if (err == -ENODATA &&
-		    (!must_exist ||
-		     (i >= t->job->nlisted && !backup_history_is_current(t->job, t->lun))))
+	names = json_array();
+	errors = json_object();
+	for (unsigned i = 0; t->job && i < t->job->nluns; i++)
+		json_array_append_new(names, json_string(t->job->luns[i]));
+	if (must_exist)
+		add_witnesses(t, names);
+	err = must_exist ? 0 : add_stored_luns(t, names, &why);
+	for (size_t i = 0; !err && i < json_array_size(names); i++) {
+		snprintf(t->lun, sizeof(t->lun), "%s",
+			 json_string_value(json_array_get(names, i)) ?: "");
+		snprintf(t->directory, sizeof(t->directory), "%s", must_exist ? "" : t->lun);
+		err = report_lun(t, op, list, &why);
+		if (err && is_failure(t, i, err, must_exist)) {
+			json_put_string(errors, t->lun, why.text);
+			failure = err;
+			*e = why;
+		}
+		if (err == -EREMOTEIO) {
+			destination_close(&t->destination);
+			err = destination_open(&t->destination, false, &why);
+		} else if (err == -ENODATA) {
 			err = 0;
+		}
 	}
+	json_object_set_new(t->destination.job->output, "errors", errors);
 	json_decref(names);
-	return err;
+	if (err)
+		*e = why;
+	return err ?: json_array_size(list) ? 0 : failure;
 }
 
 /* ---- the commands ---------------------------------------------------------------------------- */
@@ -227,7 +346,11 @@ static int run_key(struct request_task *t, struct snapshot_error *e)
 
 static int run_check(struct request_task *t, struct snapshot_error *e)
 {
-	return destination_open(&t->destination, true, e);
+	const int err = destination_open(&t->destination, true, e)
+				?: request_ask(t, "luns", json_object(), e);
+
+	json_put_int(t->destination.job->output, "min_age_s", json_get_int(t->answer, "min_age"));
+	return err;
 }
 
 static int run_versions(struct request_task *t, struct snapshot_error *e)

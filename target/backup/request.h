@@ -15,6 +15,7 @@ struct request_task {
 	uint64_t min_age;
 	char to[DESTINATION_MAX + 1];
 	char lun[LU_NAME_MAX + 1], version[VERSION_NAME_MAX]; /* "": all */
+	char directory[LU_NAME_MAX + 1]; /* of its versions; "": not known yet */
 	bool salvage, rehearsal;
 	struct destination destination; /* closed after run() */
 	json_t *answer;			/* the last one */
@@ -30,7 +31,7 @@ int request_ask(struct request_task *t, const char *op, json_t *arguments,
 		struct snapshot_error *e);
 /*
  * Asks "list" or "verify". *version is t->version, or the newest one; it is in t->answer. If the
- * newest one is damaged, its job has failed, and is retried.
+ * newest one is damaged, the backup of that LUN has failed, and is retried.
  */
 int request_version(struct request_task *t, const char *op, json_t **version,
 		    struct snapshot_error *e);

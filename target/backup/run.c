@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Besides those of repository/versions.h and manifest.h, a manifest gets these members:
+ * Besides those of repository/versions.h, manifest.h and descent.h, a manifest gets these members:
  *
  *	time		of the instant, in seconds since 1970
  *	job		its name at that time
  *	block_size	of the LUN
  *	snapshot, id	the name of the snapshot, and its id in hexadecimal
- *	lineage, writer	lineage.h
- *	taken_over	the last version of the previous writer in its series; or ""
- *	series		the sequence of the oldest version from which it descends
  */
 #include "target/backup/run.h"
 
@@ -18,31 +15,30 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "target/backup/config_send.h"
+#include "target/backup/descent.h"
 #include "target/backup/history.h"
-#include "target/backup/lineage.h"
 #include "target/backup/manifest.h"
 #include "target/backup/policy.h"
 #include "target/backup/transfer.h"
+#include "target/backup/witness.h"
 #include "target/base/json.h"
 #include "target/base/min.h"
-#include "target/base/size_text.h"
 #include "target/config/config_read.h"
 #include "target/log/log.h"
 #include "target/repository/versions.h"
 
-enum { BUSY_MS = 200, NAME_AHEAD_S = 60 };
+enum { BUSY_MS = 200, NAME_AHEAD_S = 60, TIMEOUTS_MAX = 2 };
 
 struct member {
 	struct snapshot_set *set;
-	struct lineage lineage;
+	struct descent descent;
 	json_t *listed;		/* the answer to "list" */
 	const json_t *previous; /* the newest version in it; or NULL */
-	bool has_base;		/* the LUN has the snapshot of that version */
-	bool descends;		/* from that version */
 	json_t *manifest;	/* of the new version; in run->manifests */
 	json_t *answer;		/* the last one */
-	bool committed;
-	bool known;
+	enum { UNCHECKED, CHECKED, COMMITTED } stage;
+	bool wanted, skipped;
 	bool displaced; /* another member has its former name, and continues those versions */
 };
 
@@ -50,44 +46,99 @@ struct run {
 	struct backup_run *pub;
 	struct snapshot_job *job;
 	struct destination destination;
+	unsigned transfers; /* on this connection, which takes only so many */
+	unsigned timeouts;
+	bool unreachable;
+	bool blank; /* the destination has none of the known LUNs */
 	char version[16], snapshot[SNAPSHOT_NAME_MAX + 1];
 	json_t *manifests;
 	uint64_t done, total; /* bytes */
 	struct member *members;
 	unsigned nmembers;
+	unsigned wanted; /* such members that are not skipped */
 };
 
-/* A range of the members. A snapshot and a connection each take only so many LUNs. */
-struct batch {
-	unsigned first, end;
-};
+/* ---- members --------------------------------------------------------------------------------- */
+
+void backup_run_skip(struct backup_run *r, const char *lun, bool unavailable,
+		     const struct snapshot_error *why)
+{
+	json_array_append_new(r->skipped, backup_skip_json(lun, unavailable, why));
+}
+
+static int check_open(const struct member *m, struct snapshot_error *e)
+{
+	if (m->stage == COMMITTED || !snapshot_set_is_closed(m->set))
+		return 0;
+	return snapshot_fail(e, -ESHUTDOWN, "refused", NULL, "LUN %s was closed during the backup",
+			     m->set->l->name);
+}
+
+/* After the error err of a member. Returns it if it ends the run, and otherwise 0. */
+static int skip_member(struct run *r, struct member *m, int err, struct snapshot_error *e)
+{
+	const bool closed = check_open(m, e);
+
+	if (closed && r->wanted == m->wanted) /* as in a failover: the run is only interrupted */
+		r->job->cancel = true;
+	if (r->job->cancel || r->unreachable)
+		return err;
+	backup_run_skip(r->pub, m->set->l->name, closed, e);
+	m->skipped = true;
+	r->wanted -= m->wanted;
+	r->pub->gave_up = !r->wanted && r->pub->wanted;
+	return r->wanted ? 0 : err;
+}
 
 typedef int step_fn(struct run *r, struct member *m, struct snapshot_error *e);
 
-static int each_in(struct run *r, struct batch b, step_fn *step, struct snapshot_error *e)
+static int each_member(struct run *r, step_fn *step, struct snapshot_error *e)
 {
 	int err = 0;
 
-	for (unsigned i = b.first; !err && i < b.end; i++)
-		err = step(r, &r->members[i], e);
+	for (struct member *m = r->members; !err && m < r->members + r->nmembers; m++) {
+		err = m->skipped ? 0 : check_open(m, e) ?: step(r, m, e);
+		if (err)
+			err = skip_member(r, m, err, e);
+	}
 	return err;
 }
 
-static int each_member(struct run *r, step_fn *step, struct snapshot_error *e)
+/* For the log and the command. problem: also for the status, until the next run. */
+static void warn(struct run *r, const char *text, bool problem)
 {
-	return each_in(r, (struct batch){ 0, r->nmembers }, step, e);
+	char quoted[SNAPSHOT_TEXT_MAX + 16];
+	const size_t len = strlen(r->pub->warning), room = sizeof(r->pub->warning) - len;
+
+	log_warn("event=backup_warning job=%s msg=%s", r->pub->job->name,
+		 log_quote(quoted, sizeof(quoted), text));
+	if (problem && (!len || strlen(text) + 2 < room))
+		snprintf(r->pub->warning + len, room, "%s%s", len ? "; " : "", text);
+	if (problem || !len)
+		snapshot_job_warn(r->job, text);
 }
 
-static int each_batch(struct run *r,
-		      int (*step)(struct run *r, struct batch b, struct snapshot_error *e),
-		      struct snapshot_error *e)
-{
-	int err = 0;
+/* ---- the destination ------------------------------------------------------------------------- */
 
-	for (struct batch b = { 0 }; !err && b.first < r->nmembers; b.first = b.end) {
-		b.end = (unsigned)min_u64(b.first + CONFIG_BACKUP_LUNS_MAX, r->nmembers);
-		err = step(r, b, e);
-	}
+static int connect_if_closed(struct run *r, struct snapshot_error *e)
+{
+	int err;
+
+	if (r->destination.pid)
+		return 0;
+	err = destination_open(&r->destination, true, e);
+	r->destination.link.bandwidth = r->pub->job->bandwidth;
+	r->transfers = 0;
+	r->unreachable = err;
+	return err;
+}
+
+/* Returns err. A destination that hangs must not cost a time-out for each LUN. */
+static int close_on_error(struct run *r, int err)
+{
+	if (err)
+		destination_close(&r->destination);
+	r->unreachable |= err == -ETIMEDOUT && ++r->timeouts == TIMEOUTS_MAX;
 	return err;
 }
 
@@ -95,11 +146,55 @@ static int each_batch(struct run *r,
 static int ask(struct run *r, struct member *m, const char *op, json_t *arguments,
 	       struct snapshot_error *e)
 {
+	int err = connect_if_closed(r, e);
+
 	json_put_string(arguments, "op", op);
 	json_put_string(arguments, "lun", m->set->l->name);
 	if (!m->displaced)
 		json_put_uuid(arguments, "uuid", m->set->uuid);
-	return destination_call(&r->destination, arguments, &m->answer, e);
+	err = err ?: destination_call(&r->destination, json_incref(arguments), &m->answer, e);
+	json_decref(arguments);
+	return close_on_error(r, err);
+}
+
+static bool has_any(const json_t *names, const json_t *wanted)
+{
+	for (size_t i = 0; i < json_array_size(wanted); i++)
+		if (json_has_text(names, json_string_value(json_array_get(wanted, i)) ?: ""))
+			return true;
+	return false;
+}
+
+/* A new disk is as blank as a bare mount point, but that belongs to a mount further up. */
+static bool may_be_unmounted(const struct backup_run *pub, const json_t *answer)
+{
+	const char *was = json_get_text(pub->medium, "mount"), *is = json_get_text(answer, "mount");
+
+	if (!*was || !*is)
+		return json_array_size(pub->known);
+	return strlen(is) < strlen(was) && !strncmp(is, was, strlen(is));
+}
+
+static int check_medium(struct run *r, struct snapshot_error *e)
+{
+	json_t *answer = NULL;
+	int err = connect_if_closed(r, e);
+
+	err = err
+		      ?: destination_call(&r->destination, json_pack("{s:s}", "op", "luns"),
+					  &answer, e);
+	r->blank = !has_any(json_object_get(answer, "luns"), r->pub->known);
+	if (!err && r->blank && !r->pub->force && may_be_unmounted(r->pub, answer))
+		err = snapshot_fail(e, -ENOENT, "needs_force",
+				    "check that its file system is mounted; 'holdfast backup run "
+				    "--force' starts anew",
+				    "%s no longer has the versions of this job", r->destination.to);
+	json_decref(r->pub->medium);
+	r->pub->medium = json_pack("{s:s, s:I, s:I}", "mount", json_get_text(answer, "mount"), "id",
+				   (json_int_t)json_get_int(answer, "medium"), "min_age",
+				   (json_int_t)json_get_int(answer, "min_age"));
+	json_decref(answer);
+	return err;
 }
 
 /* ---- snapshots ------------------------------------------------------------------------------- */
@@ -133,11 +228,18 @@ void backup_drop_snapshots(struct snapshot_set *s, const char *job, const char *
 	free(all);
 }
 
-static int keep_only_base(struct run *r, struct member *m, struct snapshot_error *e)
+static void keep_only_base(const struct run *r, const struct member *m)
 {
 	backup_drop_snapshots(m->set, r->pub->job->name,
-			      m->committed ? r->snapshot : json_get_text(m->previous, "snapshot"));
-	return 0;
+			      m->stage == COMMITTED ? r->snapshot
+						    : json_get_text(m->previous, "snapshot"));
+}
+
+static void drop_uncommitted(const struct run *r)
+{
+	for (const struct member *m = r->members; m < r->members + r->nmembers; m++)
+		if (m->stage == CHECKED)
+			keep_only_base(r, m);
 }
 
 /* Returns 1, 0 if there is none of that name, or -errno. */
@@ -199,139 +301,130 @@ static uint64_t sufficient_base(const struct member *m)
 
 	for (size_t i = 0; i < json_array_size(versions); i++)
 		damaged |= version_is_damaged(json_array_get(versions, i));
-	if (!m->has_base ||
+	if (!m->descent.has_base ||
 	    (damaged && !json_is_true(json_object_get(m->listed, "changes_suffice"))))
 		return 0;
 	return strtoull(json_get_text(m->previous, "id"), NULL, 16);
 }
 
 /* It waits for other snapshots. One may begin just before it, and then it tries again. */
-static int take_snapshot(struct run *r, struct batch b, struct snapshot_error *e)
+static int take_snapshot(struct run *r, struct member *const *batch, unsigned n, uint64_t *pause_us,
+			 struct snapshot_error *e)
 {
 	enum { TRIES = 10 };
 	struct snapshot_request rq = { SNAPSHOT_CREATE, .scheduled = true, .temporary = true };
 	struct snapshot_progress result;
 	int err = -EBUSY;
 
-	for (unsigned i = b.first; i < b.end; i++) {
-		rq.bases[rq.nsets] = sufficient_base(&r->members[i]);
-		rq.sets[rq.nsets++] = r->members[i].set;
+	for (; rq.nsets < n; rq.nsets++) {
+		rq.bases[rq.nsets] = sufficient_base(batch[rq.nsets]);
+		rq.sets[rq.nsets] = batch[rq.nsets]->set;
 	}
 	for (unsigned i = 0; err == -EBUSY && i < TRIES; i++) {
 		while (!r->job->cancel && is_changing(&rq))
 			poll(NULL, 0, BUSY_MS);
 		if (r->job->cancel)
 			return snapshot_cancelled(e);
-		if (!b.first)
+		if (!r->pub->instant)
 			choose_name(r);
 		memcpy(rq.name, r->snapshot, sizeof(rq.name));
 		err = snapshot_job_run(&rq, &result);
 	}
 	if (err) {
 		*e = result.error;
+		if (err == -EROFS || err == -EACCES)
+			e->hint =
+				"give the LUN a writable snapshots.dir, or take it out of the job";
 		return err;
 	}
 	r->pub->instant = r->pub->instant ?: result.instant;
+	*pause_us = result.pause_us;
 	if (*result.warning)
 		snapshot_job_warn(r->job, result.warning);
-	if (b.end == r->nmembers)
-		snapshot_job_instant(r->job, result.instant, result.pause_us);
+	return 0;
+}
+
+/* One snapshot takes only so many LUNs. It is repeated without a LUN that has made it fail. */
+static int take_snapshots(struct run *r, struct snapshot_error *e)
+{
+	uint64_t pause_us = 0;
+
+	for (unsigned first = 0; first < r->nmembers;) {
+		const unsigned end = (unsigned)min_u64(first + SNAPSHOT_LUNS_MAX, r->nmembers);
+		struct member *batch[SNAPSHOT_LUNS_MAX];
+		unsigned n = 0;
+		int err;
+
+		for (unsigned i = first; i < end; i++)
+			if (!r->members[i].skipped)
+				batch[n++] = &r->members[i];
+		e->culprit = 0;
+		err = n ? take_snapshot(r, batch, n, &pause_us, e) : 0;
+		for (unsigned i = 0; err && i < n; i++)
+			if (snapshot_set_is_closed(batch[i]->set))
+				e->culprit = i + 1;
+		if (!err)
+			first = end;
+		else if (!e->culprit || skip_member(r, batch[e->culprit - 1], err, e))
+			return err;
+	}
+	if (json_array_size(r->pub->skipped)) /* for those who wait only for the instant */
+		snapshot_job_warn(r->job, "this backup skips some LUNs; see 'holdfast status'");
+	snapshot_job_instant(r->job, r->pub->instant, pause_us);
 	return 0;
 }
 
 /* ---- descent --------------------------------------------------------------------------------- */
 
-static const char other_disk_hint[] =
-	"restore it with 'holdfast backup restore --with-wwid'. If the disk is right, 'holdfast "
-	"backup run --force' backs it up, and keeps the old versions until you delete them";
-static const char other_server_hint[] =
-	"remove the job from the server that hosts do not use. If they use this one, 'holdfast "
-	"backup run --force' takes the backups over";
-
-static int check_head(struct run *r, struct member *m, struct snapshot_error *e)
-{
-	const char *to = r->destination.to;
-
-	m->descends = lineage_continues(&m->lineage, to, m->previous) ||
-		      lineage_replaces_writer(&m->lineage, to, m->previous);
-	if (m->descends || r->pub->force)
-		return 0;
-	return snapshot_fail(e, -ESTALE, "needs_force", other_server_hint,
-			     "another server or disk has added %s@%s to %s since this one last "
-			     "wrote or restored a version",
-			     m->set->l->name, json_get_text(m->previous, "name"), to);
-}
-
-/* The base also counts, because another gateway may have made that version. */
-static int check_descent(struct run *r, struct member *m, struct snapshot_error *e)
-{
-	struct snapshot_info base = { 0 };
-	const int found = find_snapshot(m->set, json_get_text(m->previous, "snapshot"), &base, e);
-
-	if (found < 0)
-		return found;
-	m->has_base = found && base.id == strtoull(json_get_text(m->previous, "id"), NULL, 16);
-	m->descends = m->has_base || !strcmp(m->lineage.id, json_get_text(m->previous, "lineage"));
-	if (m->descends && !m->has_base)
-		return check_head(r, m, e);
-	if (m->descends || r->pub->force)
-		return 0;
-	/* After a rehearsal, another restore would take the backups from the server in use. */
-	if (m->previous)
-		return snapshot_fail(e, -ESTALE, "needs_force",
-				     m->lineage.restored ? other_server_hint : other_disk_hint,
-				     "LUN %s is not the disk whose versions are in %s",
-				     m->set->l->name, r->destination.to);
-	if (m->known)
-		return snapshot_fail(e, -ENOENT, "needs_force",
-				     "check that its file system is mounted; 'holdfast backup run "
-				     "--force' starts anew",
-				     "%s no longer has the versions of LUN %s", r->destination.to,
-				     m->set->l->name);
-	return 0;
-}
-
 static int check_member(struct run *r, struct member *m, struct snapshot_error *e)
 {
-	int err = ask(r, m, "list", json_pack("{s:b}", "write", true), e)
-			  ?: lineage_load(m->set, r->pub->force, &m->lineage, e);
+	struct snapshot_info base = { 0 };
+	int err = ask(r, m, "list", json_pack("{s:b}", "write", true), e), found;
 
+	if (err)
+		return err;
 	m->listed = json_incref(m->answer);
-	m->previous = json_last(json_object_get(m->listed, "versions"));
-	if (!err && !*m->lineage.id) {
-		/* After a rehearsal in place, a base would still show descent. */
-		for (unsigned i = 0; m->lineage.restored && i < r->pub->cfg->nbackups; i++)
-			backup_drop_snapshots(m->set, r->pub->cfg->backups[i].name, "");
-		snprintf(m->lineage.id, sizeof(m->lineage.id), "%016" PRIx64, snapshot_random());
-		err = lineage_store(m->set, &m->lineage, e);
-	}
-	return err ?: check_descent(r, m, e);
+	m->descent = (struct descent){ r->pub, m->set, json_object_get(m->listed, "versions") };
+	m->previous = json_last(m->descent.versions);
+	found = find_snapshot(m->set, json_get_text(m->previous, "snapshot"), &base, e);
+	if (found < 0)
+		return found;
+	m->descent.has_base =
+		found && base.id == strtoull(json_get_text(m->previous, "id"), NULL, 16);
+	err = descent_check_disk(&m->descent, e);
+	m->stage = err ? UNCHECKED : CHECKED;
+	return err;
 }
 
-/*
- * Without tracked changes, the file may have been replaced or cut short. A disk that hosts have
- * mostly rewritten looks the same, so its backup goes on, but ages nothing out.
- */
-static int check_contents(struct run *r, struct member *m, struct snapshot_error *e)
+/* The destination finds the versions of a renamed LUN by its UUID, and would move them. */
+static int yield_former_name(struct run *r, struct member *m, struct snapshot_error *e)
 {
-	const uint64_t was = json_get_int(m->previous, "data"),
-		       is = json_get_int(m->answer, "data");
-	const bool restored = m->lineage.restored >= (int64_t)json_get_int(m->previous, "time");
-	char a[16], b[16];
+	const char *former = json_get_text(m->previous, "lun");
 
-	m->descends &= json_get_int(m->answer, "common") >= was / 2;
-	if (m->descends || r->pub->force || restored || !m->previous)
-		return 0;
-	if (is < was / 2)
-		return snapshot_fail(e, -ESTALE, "needs_force", other_disk_hint,
-				     "LUN %s has %s of data, but its last version had %s",
-				     m->set->l->name, size_text(is, a, sizeof(a)),
-				     size_text(was, b, sizeof(b)));
-	snprintf(r->pub->warning, sizeof(r->pub->warning),
-		 "LUN %s differs from most of its last version, so the versions up to %s are kept "
-		 "until you delete them",
-		 m->set->l->name, json_get_text(m->previous, "name"));
+	for (const struct member *other = r->members; other < r->members + r->nmembers; other++)
+		m->displaced |= other != m && !other->skipped &&
+				!strcmp(other->set->l->name, former) &&
+				!strcmp(json_get_text(other->previous, "checksum"),
+					json_get_text(m->previous, "checksum"));
+	if (m->displaced) {
+		m->previous = NULL;
+		m->descent = (struct descent){ r->pub, m->set, .lineage = m->descent.lineage };
+	}
 	return 0;
+}
+
+static void report_descent(struct run *r, const struct member *m)
+{
+	char text[SNAPSHOT_TEXT_MAX];
+
+	if (*m->descent.note)
+		warn(r, m->descent.note, m->descent.doubt);
+	if (m->previous || r->pub->force || !json_has_text(r->pub->known, m->set->l->name))
+		return;
+	snprintf(text, sizeof(text), "%.300s had no versions of LUN %s, so they start anew",
+		 r->destination.to, m->set->l->name);
+	/* A rotated disk may not have seen this LUN yet. */
+	warn(r, text, r->blank || backup_history_is_medium(r->pub->job, m->listed));
 }
 
 /* ---- transfer -------------------------------------------------------------------------------- */
@@ -355,64 +448,93 @@ static int describe_member(struct run *r, struct member *m, struct snapshot_erro
 	json_put_int(o, "block_size", m->set->l->block_size);
 	json_put_string(o, "snapshot", r->snapshot);
 	json_object_set_new(o, "id", json_sprintf("%016" PRIx64, info.id));
-	json_put_string(o, "lineage", m->lineage.id);
 	return o ? 0 : snapshot_no_memory(e);
 }
 
-static int send_member(struct run *r, struct member *m, struct snapshot_error *e)
+/* Adds "tracked" and "read" to the result. */
+static int transfer_member(struct run *r, struct member *m, json_t *result,
+			   struct snapshot_error *e)
 {
-	struct transfer t = { &r->destination, .done = r->done, .total = r->total };
-	const uint64_t size = json_get_int(m->manifest, "size"), sent = r->destination.link.sent;
+	struct transfer t = { &r->destination, m->set, .done = r->done, .total = r->total };
+	const uint64_t size = json_get_int(m->manifest, "size");
+	const char *full_reason;
+	bool tracked;
 	int err = ask(r, m, "begin",
 		      json_pack("{s:I, s:s}", "size", (json_int_t)size, "previous",
 				json_get_text(m->previous, "name")),
 		      e);
-	bool tracked = m->has_base && json_is_true(json_object_get(m->answer, "incremental"));
 
-	err = err
-		      ?: snapshot_open(m->set, r->snapshot,
-				       tracked ? json_get_text(m->previous, "snapshot") : NULL,
-				       &t.reader, e);
+	r->done += size;
 	if (err)
 		return err;
+	tracked = m->descent.has_base && json_is_true(json_object_get(m->answer, "incremental"));
+	err = snapshot_open(m->set, r->snapshot,
+			    tracked ? json_get_text(m->previous, "snapshot") : NULL, &t.reader, e);
+	if (err)
+		return close_on_error(r, err);
 	tracked = *t.reader->base.name;
+	full_reason = t.reader->full_reason;
 	t.compare = json_is_true(json_object_get(m->answer, "compare"));
 	err = transfer_run(&t, e);
 	t.reader->ops->close(t.reader);
-	r->done += size;
-	json_array_append_new(json_object_get(r->job->output, "luns"),
-			      json_pack("{s:s, s:b, s:I, s:I}", "name", m->set->l->name, "tracked",
-					tracked, "read", (json_int_t)t.read, "sent",
-					(json_int_t)(r->destination.link.sent - sent)));
-	err = err ?: ask(r, m, "finish", json_object(), e);
-	return err || tracked ? err : check_contents(r, m, e);
-}
-
-/* The former writer may be the disk that hosts use, so its last version is held. */
-static const char *taken_over(const struct member *m)
-{
-	const bool now = m->lineage.since && !m->has_base &&
-			 strcmp(json_get_text(m->previous, "writer"), m->lineage.writer);
-
-	return m->descends ? json_get_text(m->previous, now ? "name" : "taken_over") : "";
+	json_put_bool(result, "tracked", tracked);
+	json_put_int(result, "read", t.read);
+	err = close_on_error(r, err) ?: ask(r, m, "finish", json_object(), e);
+	return err || tracked ? err
+			      : descent_check_contents(&m->descent, m->answer, full_reason, e);
 }
 
 static int commit_member(struct run *r, struct member *m, struct snapshot_error *e)
 {
+	/* A restore may have changed the lineage of a closed LUN. */
+	int err = check_open(m, e) ?: descent_before_commit(&m->descent, m->manifest, e);
+
+	err = err ?: ask(r, m, "commit", json_pack("{s:O}", "manifest", m->manifest), e);
+	if (err)
+		return err;
+	m->stage = COMMITTED;
+	report_descent(r, m);
+	return descent_after_commit(&m->descent, e);
+}
+
+static int send_member(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	struct link *link = &r->destination.link;
+	json_t *result;
 	int err;
 
-	json_put_int(m->manifest, "series",
-		     m->descends ? json_get_int(m->previous, "series")
-				 : json_get_int(m->manifest, "sequence"));
-	lineage_will_write(&m->lineage, r->destination.to, m->previous, m->manifest);
-	json_put_string(m->manifest, "taken_over", taken_over(m));
-	err = lineage_store(m->set, &m->lineage, e);
-	err = err ?: ask(r, m, "commit", json_pack("{s:O}", "manifest", m->manifest), e);
-	m->committed = !err;
-	if (err || !m->lineage.restored)
+	if (!m->wanted || m->stage == COMMITTED)
+		return 0;
+	if (r->transfers == CONFIG_BACKUP_LUNS_MAX)
+		destination_close(&r->destination);
+	err = connect_if_closed(r, e);
+	r->transfers++;
+	link->sent = link->received = 0;
+	result = json_pack("{s:s}", "name", m->set->l->name);
+	err = err ?: transfer_member(r, m, result, e) ?: commit_member(r, m, e);
+	keep_only_base(r, m);
+	r->pub->sent += link->sent;
+	json_put_int(r->job->output, "received",
+		     json_get_int(r->job->output, "received") + link->received);
+	json_put_int(result, "sent", link->sent);
+	if (!err)
+		json_array_append(json_object_get(r->job->output, "luns"), result);
+	json_decref(result);
+	return err;
+}
+
+/* A LUN that keeps failing must not add a version to all others with each retry. */
+static int send_members(struct run *r, struct snapshot_error *e)
+{
+	const int err = each_member(r, send_member, e);
+
+	if (err)
 		return err;
-	m->lineage.restored = 0;
-	return lineage_store(m->set, &m->lineage, e);
+	for (struct member *m = r->members; m < r->members + r->nmembers; m++) {
+		r->wanted += !m->wanted && !m->skipped;
+		m->wanted = true;
+	}
+	return each_member(r, send_member, e);
 }
 
 /* ---- verification and retention -------------------------------------------------------------- */
@@ -444,35 +566,26 @@ static int expire_member(struct run *r, struct member *m, struct snapshot_error 
 	return ask(r, m, "expire", json_pack("{s:o}", "names", names), e);
 }
 
-/* An error of the step is a warning. If the destination has reported it, the others go on. */
-static int try_step(struct run *r, struct member *m, step_fn *step, const char *undone,
-		    struct snapshot_error *e)
+/* The new version exists, so an error of the step is only a warning. */
+static void try_step(struct run *r, struct member *m, step_fn *step, const char *undone)
 {
-	int err = r->destination.pid ? 0 : destination_open(&r->destination, true, e);
+	char text[SNAPSHOT_TEXT_MAX];
+	struct snapshot_error e;
 
-	err = err ?: step(r, m, e);
-	if (err)
-		destination_close(&r->destination);
-	if (err && err != -ECANCELED && undone)
-		snprintf(r->pub->warning, sizeof(r->pub->warning),
-			 "old versions were not %s: %.400s", undone, e->text);
-	return err == -EREMOTEIO ? 0 : err;
+	if (r->unreachable || r->job->cancel || !step(r, m, &e) || r->job->cancel)
+		return;
+	snprintf(text, sizeof(text), "old versions were not %s: %.400s", undone, e.text);
+	warn(r, text, true);
 }
 
 static int maintain_member(struct run *r, struct member *m, struct snapshot_error *e)
 {
-	const int err = try_step(r, m, scrub_member, "verified", e)
-				?: try_step(r, m, expire_member, "deleted", e);
+	const char *damage;
 
+	try_step(r, m, scrub_member, "verified");
+	try_step(r, m, expire_member, "deleted");
 	backup_history_damage(r->pub->job, m->set->l->name, json_object_get(m->answer, "versions"));
-	return err;
-}
-
-static int check_newest(struct run *r, struct member *m, struct snapshot_error *e)
-{
-	const char *damage =
-		json_get_text(json_last(json_object_get(m->answer, "versions")), "damaged");
-
+	damage = json_get_text(json_last(json_object_get(m->answer, "versions")), "damaged");
 	if (!*damage)
 		return 0;
 	return snapshot_fail(e, -EBADMSG, "failed",
@@ -480,105 +593,56 @@ static int check_newest(struct run *r, struct member *m, struct snapshot_error *
 			     "version %s@%s is damaged: %s", m->set->l->name, r->version, damage);
 }
 
-/* The new version exists, even if this fails. */
-static int apply_retention(struct run *r, struct snapshot_error *e)
-{
-	each_member(r, maintain_member, e);
-	return each_member(r, check_newest, e);
-}
-
 /* The last run may have lacked the space of versions that no rule keeps any more. */
 static int make_room(struct run *r, struct member *m, struct snapshot_error *e)
 {
-	if (!r->pub->retry || !m->descends || version_is_damaged(m->previous))
-		return 0;
-	return try_step(r, m, expire_member, NULL, e);
+	int err = 0;
+
+	if (r->pub->retry && m->previous && m->descent.hold == HOLD_NONE &&
+	    !version_is_damaged(m->previous))
+		err = expire_member(r, m, e);
+	return err == -EREMOTEIO && !r->unreachable ? 0 : err;
 }
 
 /* ---- the run --------------------------------------------------------------------------------- */
 
-/* No LUN is committed before all are transferred, so that they have the same versions. */
-static int send_batch(struct run *r, struct batch b, struct snapshot_error *e)
+static int make_version(struct run *r, struct snapshot_error *e)
 {
 	int err;
 
-	destination_close(&r->destination);
-	err = destination_open(&r->destination, true, e);
-	r->destination.link.bandwidth = r->pub->job->bandwidth;
-	err = err ?: each_in(r, b, send_member, e) ?: each_in(r, b, commit_member, e);
-	r->pub->sent += r->destination.link.sent;
-	json_put_int(r->job->output, "received",
-		     json_get_int(r->job->output, "received") + r->destination.link.received);
-	return err ?: each_in(r, b, keep_only_base, e);
+	drop_uncommitted(r);
+	err = take_snapshots(r, e);
+	r->job->output = json_pack("{s:s, s:s, s:[]}", "name", r->pub->job->name, "version",
+				   r->version, "luns");
+	err = err ?: each_member(r, describe_member, e) ?: send_members(r, e);
+	drop_uncommitted(r);
+	err = err ?: each_member(r, maintain_member, e);
+	json_object_set_new(r->job->output, "skipped", json_deep_copy(r->pub->skipped));
+	return err;
 }
 
-static int make_version(struct run *r, struct snapshot_error *e)
-{
-	int err = each_member(r, keep_only_base, e) ?: each_batch(r, take_snapshot, e);
-
-	r->job->output = json_pack("{s:s, s:s, s:[], s:o}", "name", r->pub->job->name, "version",
-				   r->version, "luns", "skipped", json_deep_copy(r->pub->skipped));
-	err = err ?: each_member(r, describe_member, e) ?: each_batch(r, send_batch, e);
-	if (err)
-		each_member(r, keep_only_base, e);
-	return err ?: apply_retention(r, e);
-}
-
-void backup_run_skip(struct backup_run *r, const char *lun, bool unavailable,
-		     const struct snapshot_error *why)
-{
-	json_array_append_new(r->skipped, json_pack("{s:s, s:b, s:o, s:s?}", "name", lun,
-						    "unavailable", unavailable, "error",
-						    json_text(why->text), "advice", why->hint));
-}
-
-static void member_free(struct member *m)
-{
-	json_decref(m->listed);
-	json_decref(m->answer);
-}
-
-/* The destination finds the versions of a renamed LUN by its UUID, and would move them. */
-static int yield_former_name(struct run *r, struct member *m, struct snapshot_error *e)
-{
-	const char *former = json_get_text(m->previous, "lun");
-
-	for (const struct member *other = r->members; other < r->members + r->nmembers; other++)
-		m->displaced |= other != m && !strcmp(other->set->l->name, former) &&
-				!strcmp(json_get_text(other->previous, "checksum"),
-					json_get_text(m->previous, "checksum"));
-	if (m->displaced) {
-		m->previous = NULL;
-		m->has_base = m->descends = false;
-	}
-	return 0;
-}
-
-/* A disk that is not the known one is skipped, unless no other remains. */
 static int choose_members(struct run *r, struct snapshot_error *e)
 {
-	int err = 0;
-
-	for (unsigned i = 0; i < r->pub->nsets; i++) {
+	for (; r->nmembers < r->pub->nsets; r->nmembers++) {
 		struct member *m = &r->members[r->nmembers];
 
-		*m = (struct member){ r->pub->sets[i] };
-		m->known = json_has_text(r->pub->known, m->set->l->name);
-		err = check_member(r, m, e);
-		if (!err) {
-			r->nmembers++;
-			continue;
-		}
-		member_free(m);
-		if (err != -ESTALE)
-			return err;
-		backup_run_skip(r->pub, m->set->l->name, false, e);
+		m->set = r->pub->sets[r->nmembers];
+		m->wanted = !r->pub->wanted || json_find_named(r->pub->wanted, m->set->l->name);
+		r->wanted += m->wanted;
 	}
-	if (!r->nmembers)
-		return err;
-	if (json_array_size(r->pub->skipped)) /* for those who wait only for the instant */
-		snapshot_job_warn(r->job, "this backup skips some LUNs; see 'holdfast status'");
-	return each_member(r, yield_former_name, e);
+	r->pub->gave_up = !r->wanted;
+	if (r->pub->gave_up)
+		return snapshot_fail(e, -ENXIO, "refused", NULL, "no skipped LUN is available");
+	return each_member(r, check_member, e) ?: each_member(r, yield_former_name, e);
+}
+
+static void send_witnesses(struct run *r)
+{
+	const struct transfer t = { &r->destination, .done = r->total, .total = r->total };
+	struct snapshot_error e;
+
+	if (!r->unreachable && backup_witnesses(r->pub, r->version, &t, &e) && !r->job->cancel)
+		warn(r, e.text, true);
 }
 
 int backup_run(struct backup_run *pub, struct snapshot_job *j, struct snapshot_error *e)
@@ -589,17 +653,21 @@ int backup_run(struct backup_run *pub, struct snapshot_job *j, struct snapshot_e
 	r.members = must_alloc(pub->nsets, sizeof(*r.members));
 	r.manifests = manifest_settings(pub->cfg, pub->job);
 	/* Before guests are frozen. The snapshot may take longer than a connection may be idle. */
-	err = destination_open(&r.destination, true, e) ?: choose_members(&r, e);
+	err = check_medium(&r, e) ?: choose_members(&r, e);
 	err = err ?: each_member(&r, make_room, e);
 	destination_close(&r.destination);
 	err = err ?: make_version(&r, e);
+	if (!err && config_send(&r.destination, pub->job))
+		send_witnesses(&r);
 	destination_close(&r.destination);
 	pub->not_mounted = r.destination.not_mounted;
 	if (!err)
 		log_info("event=backup_done job=%s version=%s sent=%" PRIu64, pub->job->name,
 			 r.version, pub->sent);
-	for (unsigned i = 0; i < r.nmembers; i++)
-		member_free(&r.members[i]);
+	for (unsigned i = 0; i < r.nmembers; i++) {
+		json_decref(r.members[i].listed);
+		json_decref(r.members[i].answer);
+	}
 	free(r.members);
 	json_decref(r.manifests);
 	return err;

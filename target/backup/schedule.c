@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "target/backup/config_keeper.h"
 #include "target/backup/history.h"
 #include "target/backup/shared_history.h"
 #include "target/base/deadline.h"
@@ -190,20 +191,14 @@ static int run_recorded(struct run_task *t, struct snapshot_job *j, struct snaps
 	int err;
 
 	shared_history_read(t->cfg, t->run.job);
-	t->run.known = backup_history_luns(t->run.job);
-	t->run.retry = backup_history_begin(t->run.job);
+	backup_history_begin(t->run.job, &t->run);
 	shared_history_save(t->cfg, t->run.job);
 	err = backup_run(&t->run, j, e);
-	if (!err)
-		backup_history_succeeded(&t->run, (int64_t)(reactor_now_ms() - since_ms) / 1000);
+	if (!err || t->run.gave_up)
+		backup_history_ended(&t->run, (int64_t)(reactor_now_ms() - since_ms) / 1000);
 	else if (!j->cancel || j->withdrawn)
 		backup_history_failed(t->run.job, e, j->withdrawn);
 	shared_history_save(t->cfg, t->run.job);
-	if (!err && *t->run.warning) {
-		log_warn("event=backup_warning job=%s msg=%s", t->run.job->name,
-			 LOG_Q(t->run.warning));
-		snapshot_job_warn(j, t->run.warning);
-	}
 	return err;
 }
 
@@ -225,28 +220,30 @@ static void run_free(struct snapshot_task *task)
 		snapshot_set_put(t->run.sets[i]);
 	free((void *)t->run.sets);
 	json_decref(t->run.known);
+	json_decref(t->run.wanted);
+	json_decref(t->run.medium);
 	json_decref(t->run.skipped);
 	config_free(t->cfg);
 	free(t);
 }
 
-static int start_run(const struct config *cfg, const struct config_backup *b, bool force,
-		     bool patient, uint64_t *job, struct snapshot_error *e)
+static int start_run(const struct backup_run *run, bool patient, uint64_t *job,
+		     struct snapshot_error *e)
 {
 	struct snapshot_request rq = { SNAPSHOT_TASK, .name = SNAPSHOT_BACKUP_PREFIX "run" };
 	struct run_task *t = must_alloc(1, sizeof(*t));
 	int err;
 
 	*t = (struct run_task){ { "backup run", run_in_turn, run_free },
-				config_share(cfg),
-				{ cfg, b, force } };
+				config_share(run->cfg),
+				*run };
 	CDS_INIT_LIST_HEAD(&t->link);
 	err = find_sets(&t->run, patient, e);
 	if (err) {
 		run_free(&t->task);
 		return err;
 	}
-	/* Closing one of these cancels the run. Closing a further one makes its reader fail. */
+	/* Closing all of these cancels the run. */
 	for (; rq.nsets < t->run.nsets && rq.nsets < SNAPSHOT_LUNS_MAX; rq.nsets++)
 		rq.sets[rq.nsets] = t->run.sets[rq.nsets];
 	rq.task = &t->task;
@@ -264,7 +261,7 @@ int backup_start_run(const char *name, bool force, uint64_t *job, struct snapsho
 	if (!b)
 		return snapshot_fail(e, -ENOENT, "not_found", "'holdfast backup list' shows them",
 				     "there is no backup job \"%.100s\"", name);
-	return start_run(cfg, b, force, false, job, e);
+	return start_run(&(struct backup_run){ cfg, b, force }, false, job, e);
 }
 
 void backup_status(const struct config_backup *b, struct backup_status *out)
@@ -284,11 +281,24 @@ void backup_status(const struct config_backup *b, struct backup_status *out)
 		out->next = snapshot_now();
 }
 
+static void drop_reused_names(json_t *saved, const struct config_backup *b)
+{
+	const struct served *now = served();
+
+	for (unsigned i = 0; i < now->nlus; i++) {
+		struct snapshot_set *s = now->lus[i]->snapshots;
+
+		if (s && json_object_get(saved, s->l->name) && is_available(s) &&
+		    backup_history_is_other_disk(b, s->l->name, s->uuid))
+			json_object_del(saved, s->l->name);
+	}
+}
+
 /* Another gateway reports the LUNs of the jobs that it runs. */
-static void add_saved_luns(json_t *saved, const struct config_backup *b)
+static void add_saved_luns(json_t *all, const struct config_backup *b)
 {
 	const bool elsewhere = !history_known_since(served(), b) || is_elsewhere(served(), b);
-	json_t *luns = backup_history_luns(b);
+	json_t *luns = backup_history_luns(b), *saved = json_object();
 
 	for (size_t i = 0; i < (elsewhere ? b->nluns : json_array_size(luns)); i++) {
 		const char *name =
@@ -297,6 +307,9 @@ static void add_saved_luns(json_t *saved, const struct config_backup *b)
 		if (name && config_backup_has(b, name))
 			json_put_bool(saved, name, true);
 	}
+	if (!elsewhere)
+		drop_reused_names(saved, b);
+	json_object_update_new(all, saved);
 	json_decref(luns);
 }
 
@@ -419,6 +432,20 @@ static void read_histories_if_needed(const struct config *cfg)
 
 /* ---- the timer ------------------------------------------------------------------------------- */
 
+/* A run would only report the LUNs that `holdfast recover` is about to restore. */
+static bool awaits_recovery(const struct config *cfg, const struct config_backup *b)
+{
+	if (cfg->cluster.name || !config_keeper_may_be_held())
+		return false;
+	for (unsigned i = 0; i < b->nluns; i++) {
+		const struct config_lun *l = config_lun_named(cfg, b->luns[i]);
+
+		if (l && config_is_lost(l->cloning))
+			return true;
+	}
+	return false;
+}
+
 static bool start_if_due(const struct config *cfg, const struct config_backup *b)
 {
 	struct backup_status status;
@@ -431,13 +458,13 @@ static bool start_if_due(const struct config *cfg, const struct config_backup *b
 	err = must_wait(b, NULL) ? -EBUSY : 0;
 	pthread_mutex_unlock(&lock);
 	backup_status(b, &status);
-	if (err || !status.next || status.next > snapshot_now())
+	if (err || !status.next || status.next > snapshot_now() || awaits_recovery(cfg, b))
 		return false;
 	since = history_known_since(served(), b);
 	patient = !since || reactor_now_ms() <= since + OPENING_MS;
-	err = start_run(cfg, b, false, patient, &job, &e);
+	err = start_run(&(struct backup_run){ cfg, b, .scheduled = true }, patient, &job, &e);
 	if (err && (err != -ENXIO || (!patient && !is_elsewhere(served(), b)))) {
-		backup_history_begin(b);
+		backup_history_begin(b, NULL);
 		backup_history_failed(b, &e, false);
 	}
 	return !err;

@@ -94,6 +94,8 @@ static int sync_file(const char *state_dir, const char *file, merge_fn *merge,
 	char name[64];
 	int err = -EAGAIN;
 
+	if (!share_file) /* not in the daemon */
+		return 0;
 	snprintf(name, sizeof(name), "backup-ssh/%s", file);
 	snprintf(v.dir, sizeof(v.dir), SSH_DIR, state_dir);
 	snprintf(v.path, sizeof(v.path), "%s/%s", v.dir, file);

@@ -10,11 +10,10 @@
 #ifndef TARGET_BACKUP_SSH_FILES_H
 #define TARGET_BACKUP_SSH_FILES_H
 
+#include "target/repository/client.h"
 #include "target/snapshot/provider.h"
 
-#define SSH_DIR	       "%s/backup-ssh"
-/* A key that the gateway had before it got the shared one. Destinations may still know only it. */
-#define SSH_OWN_SUFFIX ".own"
+#define SSH_DIR "%s/backup-ssh"
 
 /* The key stays missing if a new one is to be created. Returns 0, or -errno and fills in e. */
 int ssh_files_sync_key(const char *state_dir, const char *file, struct snapshot_error *e);

@@ -134,7 +134,9 @@ static int report_progress(const struct window *w, unsigned end)
 		t->done + min_u64((w->first + end) * BLOCK_BYTES, t->reader->info.size);
 	const int err = link_progress(&t->destination->link, done, t->total);
 
-	snapshot_job_advance(t->destination->job, done, t->total);
+	snapshot_job_advance(t->destination->job, min_u64(done, t->total), t->total);
+	if (t->set && snapshot_set_is_closed(t->set))
+		return snapshot_cancelled(w->e);
 	return err ? destination_failed(t->destination, err, w->e) : 0;
 }
 

@@ -7,6 +7,7 @@
 
 struct transfer {
 	struct destination *destination; /* it has answered "begin" */
+	struct snapshot_set *set;	 /* closing it ends the transfer; or NULL */
 	struct snapshot_reader *reader;
 	bool compare;	      /* from that answer. A reader without a base always compares */
 	uint64_t done, total; /* bytes of the job: before this LUN, and in all */

@@ -6,6 +6,8 @@
 #ifndef TARGET_BASE_EVENT_H
 #define TARGET_BASE_EVENT_H
 
+#include <stdint.h>
+
 enum { EVENT_TEXT_MAX = 800 }; /* bytes; a longer text is cut */
 
 /* The strings are borrowed for the call. */
@@ -13,6 +15,8 @@ struct event_report {
 	const char *event; /* as in holdfast-control(7); an "incident" causes an alert */
 	const char *kind, *subject;
 	const char *advice; /* or NULL */
+	const char *level;  /* "warning" for a job that has failed; or NULL */
+	int64_t started;    /* of a job, in seconds since 1970; or 0 */
 };
 #define EVENT(...) (&(const struct event_report){ __VA_ARGS__ })
 

@@ -76,6 +76,7 @@ static const struct {
 	{ "config_changed", "holdfast reload" },
 	{ "config_not_grown", "holdfast reload" },
 	{ "config_not_stored", "holdfast reload" },
+	{ "host_waiting", "holdfast host admit %s" },
 	{ "replica_disconnected", "holdfast pair repair" },
 	{ "session_limit", "holdfast config set limits.sessions=%s" },
 };
@@ -177,6 +178,28 @@ json_t *health_command(const char *template, const char *word)
 	return command;
 }
 
+/* The arguments of a repair that is one `holdfast` command and needs no shell; otherwise null. */
+static json_t *repair_args(const char *line)
+{
+	static const char program[] = "holdfast ";
+	json_t *args;
+
+	if (strncmp(line, program, strlen(program)) != 0)
+		return json_null();
+	for (const char *c = line; *c; c++)
+		if (!isalnum((unsigned char)*c) && !strchr("_-.:/@= ", *c))
+			return json_null();
+	args = json_array();
+	while ((line = strchr(line, ' '))) {
+		line++;
+		if (json_array_append_new(args, json_stringn(line, strcspn(line, " ")))) {
+			json_decref(args);
+			return json_null();
+		}
+	}
+	return args;
+}
+
 static void __attribute__((format(printf, 3, 4))) add(struct verdict *v, const struct problem *p,
 						      const char *fmt, ...)
 {
@@ -213,6 +236,7 @@ static void __attribute__((format(printf, 3, 4))) add(struct verdict *v, const s
 					 p->argument ?: name),
 		"degree", base_degree(stage) + (p->degree ?: number(v->source, "degree")), "key",
 		json_text(raw), "grace_s", p->grace_s ? json_integer(p->grace_s) : NULL);
+	json_object_set_new(o, "repair_args", repair_args(text(o, "repair")));
 	if (json_array_append_new(v->problems, o)) {
 		json_decref(v->problems);
 		v->problems = NULL;
@@ -335,13 +359,15 @@ static void check_backup(struct verdict *v, json_t *o)
 {
 	const json_t *jobs = json_object_get(json_object_get(v->status, "backups"), "jobs");
 	const json_t *job = json_find_named(jobs, text(o, "name"));
-	char kind[TEXT_MAX];
-	struct problem p = { "backup_", text(o, "name"), kind_of(o, kind) };
+	char kind[TEXT_MAX], subject[TEXT_MAX];
+	struct problem p = { "backup_", subject, kind_of(o, kind), .argument = text(o, "name") };
 
+	(void)snprintf(subject, sizeof(subject), "%s%s%s", p.argument,
+		       has_text(o, "lun") ? "/" : "", json_get_text(o, "lun"));
 	p.no_repair = json_is_true(json_object_get(job, "running"));
 	if (is(o, "kind", "none") && json_is_false(json_object_get(job, "manual")))
 		p.grace_s = FIRST_BACKUP_S;
-	add(v, &p, "%s: %s", p.subject, text(o, "text"));
+	add(v, &p, "%s: %s", p.argument, text(o, "text"));
 }
 
 static void check_state_dir(struct verdict *v, json_t *o)
@@ -395,6 +421,7 @@ static const struct part {
 	{ "state_dir", check_state_dir },
 	{ "store_warnings", check_warning },
 	{ "config_file", check_config_file },
+	{ "config_copy", check_warning, "warnings" },
 	{ "replicas", check_replica },
 	{ "pair", check_warning, "warnings" },
 	{ "cluster", check_warning, "warnings" },

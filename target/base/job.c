@@ -14,7 +14,7 @@ static const char *const thread_names[JOB_CLASSES] = {
 	[JOB_RELOAD] = "hf-reload",	[JOB_PROBE] = "hf-probe",     [JOB_IMAGE] = "hf-image",
 	[JOB_SEND] = "hf-send",		[JOB_UPGRADE] = "hf-upgrade", [JOB_REAP] = "hf-reap",
 	[JOB_CEPH] = "hf-ceph",		[JOB_NOTIFY] = "hf-notify",   [JOB_CONFIG] = "hf-config",
-	[JOB_STATE] = "hf-state",	[JOB_REQUEST] = "hf-request",
+	[JOB_STATE] = "hf-state",	[JOB_REQUEST] = "hf-request", [JOB_DIRECT] = "hf-direct",
 };
 
 static unsigned running[JOB_CLASSES];			 /* atomic */

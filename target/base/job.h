@@ -33,6 +33,7 @@ enum job_class {
 	JOB_CONFIG,  /* compares the configuration file with the one in force */
 	JOB_STATE,   /* checks that state_dir stays usable */
 	JOB_REQUEST, /* holdfast-api: waits for the answer to an HTTP request */
+	JOB_DIRECT,  /* reads a witness for a backup */
 	JOB_CLASSES,
 };
 

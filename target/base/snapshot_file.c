@@ -1,30 +1,43 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/base/snapshot_file.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-bool is_snapshot_file(const char *path)
+static int record_lookup(const char *real)
 {
-	char real[PATH_MAX], record[PATH_MAX + 16], magic[8];
-	const char *suffix = realpath(path, real) ? strrchr(real, '.') : NULL;
+	char record[PATH_MAX + 16], magic[8] = "";
+	const char *suffix = strrchr(real, '.');
 	const bool pending = suffix && !strcmp(suffix, ".part");
-	bool found;
-	int fd;
+	int fd, err = -ENOENT;
 
 	if (!suffix || (!pending && strcmp(suffix, ".img") != 0 && strcmp(suffix, ".record") != 0))
-		return false;
+		return -ENOENT;
 	(void)snprintf(record, sizeof(record), "%.*s.%s", (int)(suffix - real), real,
 		       pending ? "pending" : "record");
 	fd = open(record, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	if (fd < 0)
-		return false;
-	found = pread(fd, magic, sizeof(magic), 0) == sizeof(magic) &&
-		!memcmp(magic, "HFSNAPSH", sizeof(magic)); /* snapshot/record.c */
+		return errno == ENAMETOOLONG ? -ENOENT : -errno;
+	if (pread(fd, magic, sizeof(magic), 0) < 0 && errno != EISDIR && errno != ESPIPE)
+		err = -errno;
 	close(fd);
-	return found;
+	return memcmp(magic, "HFSNAPSH", sizeof(magic)) != 0 ? err : 0; /* snapshot/record.c */
+}
+
+int snapshot_file_lookup(const char *path)
+{
+	char real[PATH_MAX];
+	int err;
+
+	if (realpath(path, real))
+		err = record_lookup(real);
+	else /* A relative path works even below a directory that this user cannot search. */
+		err = errno == EACCES ? record_lookup(path) : -errno;
+	return err && err != -ENOENT && access(path, F_OK) ? -ENOENT : err;
 }

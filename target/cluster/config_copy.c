@@ -28,13 +28,14 @@ static void copy_path(const struct config *cfg, const char *suffix, char path[PA
 		       suffix);
 }
 
-/* Returns NULL if there is no valid one. */
-static json_t *copy_read(const char *path)
+/* Returns NULL if there is no valid one, or with *err set to -errno if that is unknown. */
+static json_t *copy_read(const char *path, int *err)
 {
 	char *text = malloc(CONFIG_SHARED_MAX);
 	const ssize_t n = text ? state_read(path, text, CONFIG_SHARED_MAX) : -ENOMEM;
 	json_t *document = n > 0 ? json_loadb(text, (size_t)n, 0, NULL) : NULL;
 
+	*err = n < 0 && n != -ENOENT ? (int)n : 0;
 	if (n > 0)
 		explicit_bzero(text, (size_t)n);
 	free(text);
@@ -87,11 +88,12 @@ void config_copy_load(const struct config *cfg)
 {
 	char path[PATH_MAX];
 	json_t *document;
+	int err;
 
 	if (cfg->text.shared || cfg->ntargets)
 		return;
 	copy_path(cfg, "", path);
-	document = copy_read(path);
+	document = copy_read(path, &err);
 	if (strstr(json_get_text(document, "text"), "notifications"))
 		copy_parse(cfg, document);
 	loaded_set(document);
@@ -175,8 +177,9 @@ int shared_config_keep(const struct config *cfg)
 		return 0;
 	copy_path(cfg, "", path);
 	copy_path(cfg, ".old", old);
-	was = copy_read(path);
-	if (!json_equal(was, document)) {
+	was = copy_read(path, &err);
+	/* One that cannot be read may be the last copy of a later generation. */
+	if (!err && !json_equal(was, document)) {
 		err = state_make_dir(cfg->state_dir);
 		if (!err && config_shared_generation(was) >= config_shared_generation(document))
 			err = copy_write(old, was);

@@ -18,6 +18,7 @@
 #include "target/io/volume.h"
 #include "target/log/log.h"
 #include "target/state/state_file.h"
+#include "target/state/state_json.h"
 
 #define STOPPED_NAME "applied.stopped"
 #define TAG	     "applied 1\n"
@@ -288,20 +289,41 @@ static struct config *as_before(const char *file, const struct config_text *text
 	return NULL;
 }
 
+/* Whether the result of a lookup leaves open what was applied last. Then it is reported. */
+static bool is_unknown(const char *path, ssize_t r, FILE *errors)
+{
+	if (r >= 0 || r == -ENOENT || r == -ENOTDIR || r == -EBADMSG)
+		return false;
+	(void)fprintf(errors,
+		      "%s: %s (expected a readable file; to start without the last applied "
+		      "configuration, remove it)\n",
+		      path, strerror((int)-r));
+	return true;
+}
+
 struct config *applied_choose(const char *file, FILE *errors)
 {
 	struct config *c = config_load(file, CONFIG_FAILOVER, errors);
 	json_t *own = c ? locator_of(c) : NULL, *last;
 	struct config_text text = { 0 };
-	char path[PATH_MAX + 16], *applied;
+	char path[PATH_MAX + 16], *applied, byte;
 	const char *state_dir;
+	bool unknown;
 
 	locator_path(file, path);
-	last = json_load_file(path, 0, NULL);
+	unknown = is_unknown(path, state_json_load(path, "version", INT_MAX, &last), errors);
 	state_dir = json_string_value(json_object_get(last ?: own, "state_dir"));
 	applied = state_dir && !is_outdated(state_dir) ? path_join(state_dir, APPLIED_NAME) : NULL;
-	if (applied && read_quietly(applied, &text) && (!c || !is_deliberate(state_dir, c->stamp)))
-		c = as_before(file, &text, c, last ?: own, errors);
+	if (!unknown && applied && (!c || !is_deliberate(state_dir, c->stamp))) {
+		if (read_quietly(applied, &text))
+			c = as_before(file, &text, c, last ?: own, errors);
+		else
+			unknown = is_unknown(applied, state_read(applied, &byte, 1), errors);
+	}
+	if (unknown) {
+		config_free(c);
+		c = NULL;
+	}
 	if (c && !has_locator(c, last))
 		locator_store(c, path, errors);
 	config_text_free(&text);

@@ -152,6 +152,7 @@ struct config_backup {
 	uint32_t every; /* seconds */
 	char *at;	/* HH:MM */
 	bool manual;
+	bool secrets; /* its configuration copy has them */
 	uint32_t keep[KEEP_RULES];
 	uint64_t bandwidth; /* bytes a second; 0: no limit */
 };

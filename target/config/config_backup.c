@@ -2,6 +2,8 @@
 /* The lookups of config_backup.h, and check_backups() of config_check.h. */
 #include "target/config/config_backup.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,6 +73,11 @@ bool config_wants_backup(const struct config_lun *l)
 	return can_have_snapshots(l) && (l->path || l->image) && !l->cloning;
 }
 
+bool config_is_lost(const char *cloning)
+{
+	return cloning && !strncmp(cloning, CONFIG_LOST, strlen(CONFIG_LOST));
+}
+
 const struct config_lun *config_lun_named(const struct config *c, const char *name)
 {
 	for (unsigned i = 0; i < c->ntargets; i++) {
@@ -91,6 +98,22 @@ const char *config_backup_leader(const struct config *c, const struct config_bac
 			return l->name;
 	}
 	return b->nluns ? b->luns[0] : NULL;
+}
+
+bool config_backup_too_frequent(const struct config_backup *b, uint64_t min_age_s,
+				char why[BACKUP_WHY_MAX])
+{
+	uint64_t room = BACKUP_VERSIONS_MAX - BACKUP_HELD_MAX - 2; /* taken over, and incoming */
+	char age[32];
+
+	for (unsigned i = 0; i < KEEP_RULES; i++)
+		room -= b->keep[i];
+	(void)snprintf(why, BACKUP_WHY_MAX,
+		       "the destination keeps each version for %s, so backups would stop at its "
+		       "limit of %d versions (expected every=%" PRIu64 "m or more)",
+		       schema_seconds_text(min_age_s, age, sizeof(age)), BACKUP_VERSIONS_MAX,
+		       (min_age_s + 60 * room - 1) / (60 * room));
+	return min_age_s > room * b->every;
 }
 
 /* ---- the LUNs of a job ----------------------------------------------------------------------- */

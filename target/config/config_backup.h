@@ -30,9 +30,23 @@ bool config_backup_has(const struct config_backup *b, const char *lun);
 bool config_in_any_backup(const struct config *c, const char *lun);
 /* Whether it has complete, persistent data, and can have snapshots. */
 bool config_wants_backup(const struct config_lun *l);
+/* Begins the key `cloning` of a LUN that a recovery lacks: any version of its UUID completes it. */
+#define CONFIG_LOST "lost-"
+bool config_is_lost(const char *cloning); /* which may be NULL */
 /* In any target; or NULL. */
 const struct config_lun *config_lun_named(const struct config *c, const char *name);
 /* The LUN whose owner runs the job: its first one that is online, if any. NULL: it has none. */
 const char *config_backup_leader(const struct config *c, const struct config_backup *b);
+
+enum {
+	BACKUP_VERSIONS_MAX = 900, /* of one LUN at a destination */
+	BACKUP_HELD_MAX = 3,	   /* last versions of earlier disks or contents under one name */
+	BACKUP_WHY_MAX = 256,
+};
+#define BACKUP_TOO_FREQUENT_ADVICE \
+	"lengthen the job's interval, or lower --min-age in authorized_keys at the destination"
+/* Whether a LUN gets too many versions if each has to stay so long. Then `why` has a sentence. */
+bool config_backup_too_frequent(const struct config_backup *b, uint64_t min_age_s,
+				char why[BACKUP_WHY_MAX]);
 
 #endif

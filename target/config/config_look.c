@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <linux/fs.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -149,14 +150,17 @@ static void look_all(struct asked *a)
 }
 
 /*
- * The child closes stdin, stdout and stderr: if it hangs, a program that reads our output must not
- * wait for it.
+ * The child closes what it has inherited: if it hangs, neither a program that reads our output nor
+ * one that needs our lock on the configuration must wait for it.
  */
 static void look_apart(struct asked *a, int to)
 {
 	for (int fd = 0; fd < 3; fd++)
 		if (fd != to)
 			close(fd);
+	if (to > 3)
+		close_range(3, (unsigned)to - 1, 0);
+	close_range((unsigned)to + 1, ~0U, 0);
 	look_all(a);
 	_exit(write(to, &a->found, sizeof(a->found)) != sizeof(a->found));
 }
@@ -198,6 +202,8 @@ bool look_at(const struct config_lun *l, struct look *out)
 	} else {
 		answers = poll(&p, 1, ANSWER_MS) == 1 &&
 			  read(fds[0], &a.found, sizeof(a.found)) == sizeof(a.found);
+		if (!answers) /* or each poll of the console would leave one behind */
+			kill(pid, SIGKILL);
 		waitpid(pid, NULL, answers ? 0 : WNOHANG);
 	}
 	if (fds[0] >= 0)
@@ -258,21 +264,33 @@ int look_snapshots_dir(const char *dir)
 
 /* ---- who uses it ----------------------------------------------------------------------------- */
 
-pid_t look_locked(const struct stat *st)
+static pid_t find_lock(const struct stat *st)
 {
 	/* A line looks like "1: FLOCK  ADVISORY  WRITE 4711 fd:01:1234 0 EOF". */
 	FILE *f = fopen("/proc/locks", "re");
 	unsigned maj, min;
 	unsigned long long ino;
-	char line[256];
+	char line[256], pages[8192];
 	int pid, found = 0;
 
+	if (f)
+		(void)setvbuf(f, pages, _IOFBF, sizeof(pages));
 	while (f && !found && fgets(line, sizeof(line), f))
 		if (sscanf(line, "%*s FLOCK %*s %*s %d %x:%x:%llu", &pid, &maj, &min, &ino) == 4 &&
 		    makedev(maj, min) == st->st_dev && ino == st->st_ino)
 			found = pid;
 	if (f)
 		fclose(f);
+	return found;
+}
+
+/* The list skips an entry if an earlier lock is released between the reads of two pages. */
+pid_t look_locked(const struct stat *st)
+{
+	pid_t found = 0;
+
+	for (unsigned pass = 0; !found && pass < 3; pass++)
+		found = find_lock(st);
 	return found;
 }
 

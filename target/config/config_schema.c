@@ -144,7 +144,8 @@ static const struct schema schema_auth = {
 /* clang-format off */
 #define COMMAND_KEY(m, text)								\
 	{ #m, SCHEMA_STRING, FIELD(config_snapshots, m), .min = 1, .max = 4095,		\
-	  .expect = "a shell command on one line", .deftext = "none", .doc = (text) }
+	  .expect = "a shell command on one line", .deftext = "none", .command = true,	\
+	  .doc = (text) }
 
 static const struct schema_key keys_snapshots[] = {
 	{ "every", SCHEMA_SECONDS, FIELD(config_snapshots, every), .min = 1, .max = 52 * 604800,
@@ -194,7 +195,7 @@ static const struct schema_key keys_lun[] = {
 	  .expect = "letters, digits, '.', '_' and '-', first a letter or digit",
 	  .restore = RESTORE_REPLACED, .doc = "Its name, unique in the file." },
 	{ "type", SCHEMA_WORD, FIELD(config_lun, type), .words = words_lun_type, .def = "data",
-	  .clone = CLONE_FIXED, .restore = RESTORE_REPLACED,
+	  .clone = CLONE_FIXED, .restore = RESTORE_SAME_NAME,
 	  .doc = "data, or witness for a cluster's quorum disk." },
 	{ "backend", SCHEMA_STRING, FIELD(config_lun, backend), .min = 1, .max = 16,
 	  .words = words_backend, .def = "file", .clone = CLONE_FIXED, .restore = RESTORE_REPLACED,
@@ -671,6 +672,9 @@ static const struct schema_key keys_backup[] = {
 	{ KEEP_KEY("keep_monthly", KEEP_MONTHLY), .def = "0", .doc = "The same for months." },
 	{ "bandwidth", SCHEMA_SIZE, FIELD(config_backup, bandwidth), .min = 64 * KI, .max = TI,
 	  .deftext = "no limit", .doc = "The most bytes that a backup sends in a second." },
+	{ "secrets", SCHEMA_BOOL, FIELD(config_backup, secrets), .def = "off",
+	  .compare = COMPARE_NEVER,
+	  .doc = "The configuration copy at the destination includes the secrets." },
 };
 /* clang-format on */
 static const struct schema schema_backup = { .title = "BACKUPS",
@@ -749,7 +753,7 @@ static const struct schema_key keys_config[] = {
 	  .def = "info",
 	  .doc = "The least important lines that are logged." },
 	{ "notify", SCHEMA_STRING, FIELD(config, notify), .min = 1, .max = 4095,
-	  .expect = "a shell command on one line", .deftext = "none",
+	  .expect = "a shell command on one line", .deftext = "none", .command = true,
 	  .doc = "A command that runs when the health state changes." },
 	{ "pr_retain", SCHEMA_WORD, FIELD(config, pr_retain), .words = words_pr_retain,
 	  .def = "always",

@@ -69,6 +69,7 @@ struct schema_key {
 	const char *name;
 	enum schema_type type;
 	bool required, secret; /* secret: never shown in messages */
+	bool command;	       /* for a shell; it may contain credentials */
 	/*
 	 * Of a change while the daemon runs: it needs a restart; of a key of a LUN: the disk need
 	 * not be closed and opened again for it.

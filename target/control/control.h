@@ -13,8 +13,8 @@ int control_start(const struct config *cfg);
 /* If that has failed because cfg->control cannot be used: the reason. Otherwise NULL. */
 const char *control_bad_path(void);
 /*
- * Ends the thread and removes the socket. Waits at most a second if the socket's file system does
- * not answer.
+ * Ends the thread and removes the socket. Waits at most 2 s if the socket's file system does not
+ * answer.
  */
 void control_stop(void);
 /*

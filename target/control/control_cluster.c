@@ -116,8 +116,8 @@ static json_t *cuts_off(const struct control_request *rq, const char *lun, const
 	if (!n || rq->force)
 		return NULL;
 	return control_error("refused",
-			     "run the script of 'holdfast host script HOST' on each such host, or "
-			     "repair its network; --force cuts it off",
+			     "run the script ('holdfast host script HOST') on each such host, or "
+			     "repair its network; going ahead with --force cuts it off",
 			     "%s", text);
 }
 
@@ -128,7 +128,8 @@ static json_t *unfit(const struct control_request *rq, const char *lun, const ch
 
 	if (!rq->force && pool_space_blocks_move(lun ? rq->lu : NULL, why, sizeof(why)))
 		return control_error("refused",
-				     "free space first; with --force hosts cannot read it either",
+				     "free space first; if you go ahead with --force, hosts cannot "
+				     "read it either",
 				     "%s", why);
 	if (rq->force || !takeover_refuses(lun, gateway, why, sizeof(why)))
 		return cuts_off(rq, lun, gateway);

@@ -7,6 +7,7 @@
 #include "target/control/control_job.h"
 #include "target/control/control_route.h"
 #include "target/control/control_rq.h"
+#include "target/control/host_admission.h"
 #include "target/control/control_send.h"
 #include "target/health/notifier.h"
 #include "target/control/query_times.h"
@@ -152,6 +153,7 @@ static const struct control_cmd cmds[] = {
 	{ "host paths", ARGS(TEXT("host")), WAITS_NOT, control_host_paths },
 	{ "host forget-paths", ARGS(TEXT("host", REQUIRED)), WAITS_NOT, control_host_forget_paths,
 	  .route = { TO_ALL, .changes = true } },
+	{ "host admit", ARGS(TEXT("host"), FLAG("all"), FORCE), WAITS_STATE, control_host_admit },
 	{ "can-stop", NULL, WAITS_NOT, control_can_stop },
 	{ "host logins", ARGS(TEXT("host")), WAITS_NOT, control_host_logins },
 	{ "config show", NULL, WAITS_DISKS, control_config_show },

@@ -32,6 +32,17 @@ static void put_if_set(json_t *o, const char *member, const char *text)
 		json_put_string(o, member, text);
 }
 
+static void put_limits_if_set(json_t *o, const struct lu *lu)
+{
+	struct rate_limits l;
+
+	rate_get(&lu->rate, &l);
+	if (l.iops || l.bandwidth)
+		json_object_set_new(o, "limits",
+				    json_pack("{s:I, s:I}", "iops", (json_int_t)l.iops, "bandwidth",
+					      (json_int_t)l.bandwidth));
+}
+
 static json_t *brief_json(const struct query_lu *q, const struct config_lun *l)
 {
 	const struct lu_ident *id = lu_known(q->lu);
@@ -51,6 +62,7 @@ static json_t *brief_json(const struct query_lu *q, const struct config_lun *l)
 		json_put_int(o, "snapshots", snapshots.count);
 	if (snapshots.largest > size)
 		json_put_int(o, "largest_snapshot", snapshots.largest);
+	put_limits_if_set(o, q->lu);
 	put_if_set(o, "type", l->type == LUN_WITNESS ? "witness" : NULL);
 	put_if_set(o, "origin", l->origin);
 	put_if_set(o, "path", l->path);
@@ -197,22 +209,23 @@ json_t *control_lun_space(struct control_request *rq)
 
 /* ---- deletion -------------------------------------------------------------------------------- */
 
-/* A LUN that is offline has not read its reservations. */
-static bool is_reserved(const struct query_lu *q)
+/* A LUN that is offline has not read its reservations. Returns 0 or -errno. */
+static int find_reserved(const struct query_lu *q, bool *reserved)
 {
 	const struct config_lun *l = opening_lun(q->lu->opening);
 	struct pr_state *saved = NULL;
 	struct cluster_lun known;
-	bool reserved;
+	int err = 0;
 
 	if (!l->online && config_is_shared(daemon_cfg(), l))
-		saved = cluster_lun(l->uuid, &known) ? NULL
-						     : saved_look_pr(STATE_CEPH "0", known.uuid);
+		err = cluster_lun(l->uuid, &known)
+			      ? 0
+			      : saved_look_pr(STATE_CEPH "0", known.uuid, &saved);
 	else if (!l->online && lu_identified(lu_known(q->lu)))
-		saved = saved_look_pr(daemon_state.state_dir, lu_known(q->lu)->uuid);
-	reserved = q->pr_type || q->reserved6 || (saved && saved->type);
+		err = saved_look_pr(daemon_state.state_dir, lu_known(q->lu)->uuid, &saved);
+	*reserved = q->pr_type || q->reserved6 || (saved && saved->type);
 	free(saved);
-	return reserved;
+	return err;
 }
 
 /* The reload checks reservations and I/O again. */
@@ -221,11 +234,17 @@ static json_t *check_idle(const struct lu *lu, bool may_be_reserved, bool *reser
 	unsigned n;
 	struct query_lu *q = query_lus(lu, &n);
 	json_t *error = NULL;
+	int err;
 
 	if (!q)
 		return control_error("internal", NULL, "out of memory");
-	*reserved = is_reserved(q);
-	if (*reserved && !may_be_reserved)
+	err = find_reserved(q, reserved);
+	if (err)
+		error = control_error(
+			"failed", NULL,
+			"LUN %s is not deleted: its saved reservations cannot be read: %s",
+			lu->id.name, strerror(-err));
+	else if (*reserved && !may_be_reserved)
 		error = control_error("refused",
 				      "release it on the host, or see 'holdfast pr show' and "
 				      "'holdfast pr clear'",

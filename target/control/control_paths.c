@@ -34,12 +34,30 @@ static json_t *check_host(const char *name)
 			     "\"%.300s\" is not a host, a group or an IQN", name);
 }
 
+static json_t *unknown_initiators_json(void)
+{
+	struct path_stranger all[PATH_STRANGERS];
+	char name[ISCSI_NAME_MAX + 1];
+	json_t *list = json_array();
+
+	paths_strangers(all);
+	for (unsigned i = 0; i < PATH_STRANGERS; i++)
+		if (name_normalize(all[i].initiator, name) &&
+		    !config_knows_initiator(daemon_cfg(), name))
+			json_array_append_new(list,
+					      json_pack("{s:o, s:s}", "initiator", json_text(name),
+							"address", all[i].address));
+	return list;
+}
+
 json_t *control_host_paths(struct control_request *rq)
 {
 	const char *name = control_text(rq, "host");
 
 	return check_host(name)
-		       ?: control_answer(json_pack("{s:o}", "paths", query_paths_json(name)));
+		       ?: control_answer(json_pack("{s:o, s:o}", "paths", query_paths_json(name),
+						   "unknown_initiators",
+						   unknown_initiators_json()));
 }
 
 /* ---- host forget-paths ----------------------------------------------------------------------- */

@@ -3,7 +3,7 @@
 
 #include "target/cluster/cluster.h"
 #include "target/cluster/shared_config.h"
-#include "target/config/config.h"
+#include "target/config/config_backup.h"
 #include "target/lu/lu.h"
 #include "target/manage/open.h"
 
@@ -22,6 +22,7 @@ enum where {
 	CLONING = 4,	/* it is a clone that waits for its data */
 	OWN_FILE = 8,	/* this gateway's own file defines it, not the shared configuration */
 	POOL_FULL = 16, /* TROUBLE_FULL, which explains why Ceph does not answer */
+	LOST = 32,	/* a recovery has not brought its data back */
 };
 
 /* One name for both, as programs know it. */
@@ -64,9 +65,16 @@ static const struct row {
 	    "check that the right state_dir is mounted; the log lists other remedies", true, true,
 	    "critical" } },
 	{ TROUBLE_OFFLINE,
+	  { offline, "its data has not been recovered, so hosts cannot use it",
+	    "if the recovery was interrupted, repeat it with 'holdfast recover'; otherwise restore "
+	    "the LUN with 'holdfast backup restore', or bring it online with 'holdfast lun online' "
+	    "if its file is back",
+	    true, true, "warning" },
+	  LOST },
+	{ TROUBLE_OFFLINE,
 	  { offline, "it is an incomplete clone, so hosts cannot use it",
-	    "unless the command or API call that began it still runs, repeat that, or use "
-	    "'holdfast lun delete'",
+	    "unless the command or API call that began it still runs, repeat that, or delete the "
+	    "LUN with 'holdfast lun delete'",
 	    true, true, "warning" },
 	  CLONING },
 	{ TROUBLE_OFFLINE,
@@ -106,7 +114,8 @@ static const struct row {
 	{ TROUBLE_ROLLBACK,
 	  { "rollback_incomplete",
 	    "its rollback or restore was interrupted, so hosts cannot use it",
-	    "take it offline, and run 'holdfast snapshot rollback' again, or 'backup restore'",
+	    "take it offline, and repeat that with 'holdfast snapshot rollback' or 'holdfast "
+	    "backup restore'",
 	    true, true, "critical" } },
 	{ TROUBLE_NO_ANSWER,
 	  { "no_answer",
@@ -260,17 +269,18 @@ static const struct row {
 	{ TROUBLE_INACCESSIBLE,
 	  { "inaccessible",
 	    "its path is gone or closed to the daemon's user, so the next start will not serve it",
-	    "'holdfastd --check' says what to repair", false, false, "warning" } },
+	    "restore the path or its permissions; 'holdfastd --check' says what to repair", false,
+	    false, "warning" } },
 	{ TROUBLE_ODD_SIZE,
 	  { "odd_size",
 	    "the size of its file or device is no longer a multiple of the block size, so the next "
 	    "start will not serve it",
-	    "enlarge it to such a size, as 'holdfast lun resize LUN SIZE' does with a file", false,
-	    false, "warning" } },
+	    "enlarge it to such a size ('holdfast lun resize LUN SIZE' does that for a file)",
+	    false, false, "warning" } },
 	{ TROUBLE_READONLY,
 	  { "device_readonly", "its device is read-only, so hosts see a write-protected disk",
-	    "make the device writable, then use 'holdfast lun offline' and 'holdfast lun online'; "
-	    "or set 'readonly: on' for the LUN",
+	    "make the device writable, then reopen it with 'holdfast lun offline' and 'holdfast "
+	    "lun online'; or set 'readonly: on' for the LUN",
 	    false, false, "warning", "holdfast lun offline %s && holdfast lun online %s" } },
 	{ TROUBLE_SPACE,
 	  { "nearly_full", "its file system is nearly full, and writes will fail when it fills up",
@@ -305,7 +315,9 @@ enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
 static unsigned where_is(const struct lu *lu)
 {
 	const struct config_lun *l = lu->opening ? opening_lun(lu->opening) : NULL;
-	const unsigned cloning = l && l->cloning ? CLONING : ANYWHERE;
+	const unsigned cloning = !l || !l->cloning	      ? ANYWHERE
+				 : config_is_lost(l->cloning) ? LOST
+							      : CLONING;
 	const unsigned ceph =
 		CEPH | (trouble_of(lu->be) & 1U << TROUBLE_FULL ? POOL_FULL : ANYWHERE);
 	const unsigned gateways = ceph | GATEWAYS | (shared_config_in_use() ? ANYWHERE : OWN_FILE);

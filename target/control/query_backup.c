@@ -9,6 +9,8 @@
 #include "target/control/query_snapshot.h"
 #include "target/manage/daemon_state.h"
 
+enum { LUN_WARNINGS_MAX = 8 }; /* of one job; further LUNs share one */
+
 static const char *const states[] = { [BACKUP_OK] = "ok",
 				      [BACKUP_ELSEWHERE] = "elsewhere",
 				      [BACKUP_NONE] = "none",
@@ -25,7 +27,7 @@ static void put_names(json_t *o, const char *member, char *const *names, unsigne
 }
 
 static json_t *job_json(const struct config *cfg, const struct config_backup *b,
-			const struct backup_status *s)
+			const struct backup_status *s, const json_t *skipped)
 {
 	static const char *const keep[KEEP_RULES] = { "keep_last", "keep_hourly", "keep_daily",
 						      "keep_weekly", "keep_monthly" };
@@ -55,57 +57,99 @@ static json_t *job_json(const struct config *cfg, const struct config_backup *b,
 	put_names(o, "targets", b->targets, b->ntargets);
 	put_names(o, "exclude", b->exclude, b->nexclude);
 	json_put_string(o, "leader", config_backup_leader(cfg, b));
-	json_object_set_new(o, "skipped", s->partial ? backup_skipped_luns(b) : json_array());
+	json_object_set_new(o, "skipped", json_array());
+	for (size_t i = 0; s->partial && i < json_array_size(skipped); i++)
+		json_array_append(json_object_get(o, "skipped"),
+				  json_object_get(json_array_get(skipped, i), "name"));
 	return o;
 }
 
-/* Rises when the newest backup is 4, 8, 16, ... intervals old. */
-static int age_degree(const struct config_backup *b, const struct backup_status *s)
+/* Rises, and so ends an acknowledgement, when `since` is 4, 8, 16, ... intervals ago. */
+static unsigned age_degree(const struct config_backup *b, int64_t since)
 {
-	int degree = 0;
+	unsigned degree = 0;
 
-	if (b->manual || !b->every || !s->success)
-		return 0;
-	for (int64_t n = (time(NULL) - s->success) / (int64_t)b->every; n >= 4; n /= 2)
+	for (int64_t n = since ? (time(NULL) - since) / (int64_t)b->every : 0; n >= 4; n /= 2)
 		degree++;
 	return degree;
 }
 
-static json_t *warning_json(const struct config_backup *b, const struct backup_status *s)
+/* Takes over the text. Returns the warning, which is borrowed. */
+static json_t *add_warning(json_t *warnings, const struct config_backup *b, const char *kind,
+			   json_t *text, const char *advice)
 {
-	static const char *const texts[] = {
-		[BACKUP_OK] = "backup: ",
-		[BACKUP_NONE] = "there is no backup yet",
-		[BACKUP_FAILED] = "backup failed: ",
-		[BACKUP_OVERDUE] = "the newest backup is older than its interval"
-	};
-	const char *advice = *s->advice		     ? s->advice
-			     : s->state == BACKUP_OK ? "see 'holdfast backup list'"
-			     : s->running	     ? "it is running; see 'holdfast job list'"
-						     : "start it with 'holdfast backup run'";
-	char text[SNAPSHOT_TEXT_MAX + 64];
+	json_t *w = json_pack("{s:s, s:s, s:o, s:o, s:i}", "name", b->name, "kind", kind, "text",
+			      text, "advice", json_text(advice), "degree", 0);
 
-	snprintf(text, sizeof(text), "%s%s", texts[s->state],
-		 s->state == BACKUP_OK ? s->warning : s->error);
-	return json_pack("{s:s, s:s, s:o, s:o, s:i}", "name", b->name, "kind",
-			 s->state == BACKUP_OK ? "retention" : states[s->state], "text",
-			 json_text(text), "advice", json_text(advice), "degree", age_degree(b, s));
+	return json_array_append_new(warnings, w) ? NULL : w;
 }
 
-static json_t *damage_json(const struct config_backup *b, const struct backup_status *s)
+static json_t *joined(const char *prefix, const char *rest)
 {
-	return json_pack("{s:s, s:s, s:o, s:s}", "name", b->name, "kind", "damaged", "text",
-			 json_text(s->damage), "advice",
-			 "check the destination's disk. A run heals the blocks that the LUN still "
-			 "has; 'holdfast backup delete' removes a version that stays damaged");
+	char text[2 * SNAPSHOT_TEXT_MAX];
+
+	snprintf(text, sizeof(text), "%s%s", prefix, rest);
+	return json_text(text);
 }
 
-/* Takes over the text. */
-static void add_warning(json_t *warnings, const struct config_backup *b, const char *kind,
-			json_t *text, const char *advice)
+/* About all LUNs that have no warning of their own. */
+static void add_job_warning(json_t *warnings, const struct config_backup *b,
+			    const struct backup_status *s)
 {
-	json_array_append_new(warnings, json_pack("{s:s, s:s, s:o, s:s}", "name", b->name, "kind",
-						  kind, "text", text, "advice", advice));
+	const char *advice = s->running ? "it is running; see 'holdfast job list'"
+					: "start it with 'holdfast backup run'";
+	json_t *w = NULL;
+
+	if (s->state == BACKUP_FAILED && !s->partial)
+		w = add_warning(warnings, b, "failed", joined("backup failed: ", s->error),
+				*s->advice ? s->advice : advice);
+	else if (!s->success && b->nluns)
+		w = add_warning(warnings, b, "none", json_text("there is no backup yet"), advice);
+	else if (s->overdue)
+		w = add_warning(warnings, b, "overdue",
+				json_text("the newest backup is older than its interval"), advice);
+	else if (*s->warning)
+		add_warning(warnings, b, "retention", joined("backup: ", s->warning),
+			    "see 'holdfast backup list'");
+	json_put_int(w, "degree", age_degree(b, s->since));
+}
+
+/* The shared warning gets worse with each further LUN, and with the age of each. */
+static void add_lun_warnings(json_t *warnings, const struct config_backup *b,
+			     const struct backup_status *s, const json_t *skipped)
+{
+	json_t *item, *w = NULL;
+	char many[64];
+	size_t i;
+
+	snprintf(many, sizeof(many),
+		 "backup failed for %zu LUNs in all: ", json_array_size(skipped));
+	json_array_foreach(skipped, i, item) {
+		const int64_t since = (int64_t)json_get_int(item, "since") ?: s->since;
+		const bool shared = i >= LUN_WARNINGS_MAX;
+
+		if (i <= LUN_WARNINGS_MAX) {
+			w = add_warning(warnings, b, "failed",
+					joined(shared ? many : "backup failed: ",
+					       json_get_text(item, "error")),
+					json_get_text(item, "advice"));
+			json_put_string(w, "lun", shared ? "+" : json_get_text(item, "name"));
+			query_put_seconds(w, "since", since);
+		}
+		json_put_int(w, "degree",
+			     json_get_int(w, "degree") + shared + age_degree(b, since));
+	}
+}
+
+static void add_damage_warning(json_t *warnings, const struct config_backup *b,
+			       const struct backup_status *s)
+{
+	json_t *w = add_warning(
+		warnings, b, "damaged", json_text(s->damage),
+		"check the destination's disk. A run heals the blocks that the LUN still "
+		"has; 'holdfast backup delete' removes a version that stays damaged");
+
+	json_put_int(w, "degree", s->damaged - 1);
 }
 
 /* Another run does not end these. */
@@ -113,7 +157,11 @@ static void add_setup_warnings(json_t *warnings, const struct config *cfg,
 			       const struct config_backup *b, const struct backup_status *s)
 {
 	const char *renamed = NULL, *name = backup_replaced_lun(cfg, b, &renamed);
+	char why[BACKUP_WHY_MAX];
 
+	if (config_backup_too_frequent(b, s->min_age, why))
+		add_warning(warnings, b, "too_frequent", json_text(why),
+			    BACKUP_TOO_FREQUENT_ADVICE);
 	if (name)
 		add_warning(warnings, b, "renamed",
 			    json_sprintf("LUN %s has no backup: the job has followed the previous "
@@ -135,16 +183,21 @@ json_t *query_backups_json(void)
 	json_t *jobs = json_array(), *warnings = json_array();
 
 	for (unsigned i = 0; i < cfg->nbackups; i++) {
+		const struct config_backup *b = &cfg->backups[i];
 		struct backup_status s;
+		json_t *skipped;
 
-		backup_status(&cfg->backups[i], &s);
-		json_array_append_new(jobs, job_json(cfg, &cfg->backups[i], &s));
-		if (*s.warning || (s.state != BACKUP_OK && s.state != BACKUP_ELSEWHERE))
-			json_array_append_new(warnings, warning_json(&cfg->backups[i], &s));
-		if (*s.damage && (s.state != BACKUP_FAILED || s.partial))
-			json_array_append_new(warnings, damage_json(&cfg->backups[i], &s));
-		if (s.state != BACKUP_ELSEWHERE)
-			add_setup_warnings(warnings, cfg, &cfg->backups[i], &s);
+		backup_status(b, &s);
+		skipped = backup_skipped_luns(b);
+		json_array_append_new(jobs, job_json(cfg, b, &s, skipped));
+		if (s.state != BACKUP_ELSEWHERE) {
+			add_job_warning(warnings, b, &s);
+			add_lun_warnings(warnings, b, &s, skipped);
+			if (*s.damage && (s.state != BACKUP_FAILED || s.partial))
+				add_damage_warning(warnings, b, &s);
+			add_setup_warnings(warnings, cfg, b, &s);
+		}
+		json_decref(skipped);
 	}
 	return json_pack("{s:o, s:o, s:o}", "jobs", jobs, "warnings", warnings, "without_backup",
 			 backup_missing_luns(cfg));

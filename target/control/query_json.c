@@ -16,6 +16,7 @@
 #include "target/control/query_paths.h"
 #include "target/observe/clones.h"
 #include "target/net/registry.h"
+#include "target/backup/config_send.h"
 #include "target/base/health.h"
 #include "target/base/hex.h"
 #include "target/observe/history.h"
@@ -341,6 +342,7 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_object_set_new(o, "open_targets", open_json(daemon_cfg()));
 	json_object_set_new(o, "state_dir", state_dir_json());
 	json_object_set_new(o, "config_file", config_watch_json());
+	json_object_set_new(o, "config_copy", config_copy_json());
 	json_object_set_new(o, "notify", notifier_json());
 	json_object_set_new(o, "replicas",
 			    daemon_cfg()->failover ? query_replicas_json() : json_array());

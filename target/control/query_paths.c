@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "target/base/json.h"
+#include "target/control/host_admission.h"
 #include "target/control/host_survey.h"
 #include "target/log/log.h"
 #include "target/manage/daemon_state.h"
@@ -260,6 +261,7 @@ json_t *query_hosts_json(void)
 			put_state(add_row(list, &s), &s, &(struct host_verdict){ HOST_NEW });
 	}
 	json_decref(listed);
+	host_admission_warnings(json_object_get(o, "warnings"));
 	return o;
 }
 

@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "target/base/size_text.h"
 #include "target/control/pool_space.h"
 #include "target/health/raid.h"
 #include "target/manage/open.h"
@@ -117,6 +119,39 @@ static void add_ceph_warning(json_t *list, const struct query_lu *v, unsigned n)
 	}
 }
 
+/*
+ * Thin provisioning is no problem until its file system is nearly full. At these ratios that
+ * warning would come too late. The root has a lower one, because the whole server would suffer.
+ */
+static void add_size_warnings(json_t *list, const struct query_lu *v, unsigned n)
+{
+	enum { TIMES_MAX = 100, ROOT_TIMES_MAX = 10, SMALL_DISK = 1 << 30 };
+	char size[32], room[32];
+	struct stat root; /* its inode is always in memory */
+
+	if (stat("/", &root))
+		return;
+	for (const struct query_lu *q = v; q < v + n; q++) {
+		const char *name = q->lu->id.name;
+		const bool on_root = q->store.dev == root.st_dev;
+		json_t *text;
+
+		if (!q->store.size || q->caps.size <= SMALL_DISK ||
+		    q->caps.size / (on_root ? ROOT_TIMES_MAX : TIMES_MAX) <= q->store.size)
+			continue;
+		text = json_sprintf("LUN %s has %s, but is on %s file system of only %s, "
+				    "which hosts can fill",
+				    name, size_text(q->caps.size, size, sizeof(size)),
+				    on_root ? "the root" : "a",
+				    size_text(q->store.size, room, sizeof(room)));
+		json_array_append_new(list,
+				      json_pack("{s:s, s:s, s:o, s:s}", "kind", "store_too_small",
+						"subject", name, "text", text, "advice",
+						"replace it with a disk on other storage, or "
+						"enlarge the file system"));
+	}
+}
+
 json_t *query_store_warnings_json(const struct query_lu *v, unsigned n)
 {
 	struct raid_user *users = calloc(n + 1, sizeof(*users));
@@ -129,6 +164,7 @@ json_t *query_store_warnings_json(const struct query_lu *v, unsigned n)
 	users[n].dev = state_watch_device();
 	list = raid_warnings(users, n + 1);
 	add_ceph_warning(list, v, n);
+	add_size_warnings(list, v, n);
 	free(users);
 	return list;
 }

@@ -125,7 +125,8 @@ static void file_load(struct job *j)
 	struct file_job *f = (struct file_job *)j;
 
 	/* Without it, problems are only reported once more. */
-	(void)state_json_load(f->path, "version", 1, &f->document);
+	if (state_json_load(f->path, "version", 1, &f->document))
+		f->document = NULL;
 }
 
 static void file_store(struct job *j)

@@ -95,6 +95,7 @@ json_t *short_names_apply(const struct config *cfg, json_t *list)
 			continue;
 		shorten(cfg, item);
 		shorten(cfg, json_object_get(item, "text"));
+		shorten(cfg, json_object_get(item, "summary"));
 		shorten(cfg, json_object_get(item, "advice"));
 	}
 	return list;

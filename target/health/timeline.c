@@ -121,6 +121,10 @@ static void take_event(const struct event_report *e, const char *text)
 {
 	json_t *record = record_new(e, text);
 
+	if (e->level)
+		json_put_string(record, "level", e->level);
+	if (e->started)
+		json_put_time(record, "started", (uint64_t)e->started * SECOND_NS);
 	if (is(record, "incident"))
 		incidents_address(record, time(NULL));
 	if (is(record, "start") || is(record, "upgrade"))
@@ -352,6 +356,10 @@ static bool read_record(void *arg, const struct journal_record *r)
 		for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++)
 			json_object_set(o, members[i],
 					json_object_get(record, members[i]) ?: json_null());
+		if (json_object_get(record, "started"))
+			json_object_set(o, "started", json_object_get(record, "started"));
+		if (json_object_get(record, "key") && !is(record, "incident"))
+			json_object_set(o, "problem", json_object_get(record, "key"));
 		json_array_append_new(reading->list, o);
 	}
 	json_decref(record);

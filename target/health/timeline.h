@@ -8,6 +8,7 @@
  *
  *	start, upgrade	"boot": the server's boot id. Without a later "stop", the daemon has crashed
  *	begin, worse, better, end	"key": the problem's ID (alerts.h); "level"; "degree"
+ *	job		perhaps "started": a time as text; "level" if it has failed
  *	incident	"key"; "channels": the names of those that have to send it
  *	notified	these "channels" have sent "count" incidents with this "key"
  *

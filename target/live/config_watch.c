@@ -6,6 +6,7 @@
 #include <libgen.h>
 #include <limits.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -23,6 +24,7 @@
 #include "target/loop/visit.h"
 #include "target/manage/daemon_state.h"
 #include "target/manage/open.h"
+#include "target/state/state_file.h"
 
 enum { POLL_MS = 2000, ERROR_MS = 30000, REFRESH_MS = 1000, WHY_MAX = 1024 };
 
@@ -145,6 +147,19 @@ static void store_text(void)
 	stored = config_share(c);
 }
 
+static atomic_int copy_error; /* errno of reading the applied text; it would stop a failover */
+
+static void check_copy(const struct config *c)
+{
+	char *path = path_join(c->state_dir, APPLIED_NAME), byte;
+	const ssize_t n = state_read(path, &byte, 1);
+
+	/* A start reads its files as root. */
+	copy_error =
+		n >= 0 || n == -ENOENT || n == -ENOTDIR || (n == -EACCES && c->user) ? 0 : (int)-n;
+	free(path);
+}
+
 static void watch_main(void *arg)
 {
 	pthread_mutex_lock(&watch.lock);
@@ -160,6 +175,8 @@ static void watch_main(void *arg)
 		visit_end(&visit);
 		watch.busy_since = reactor_now_ms();
 		pthread_mutex_unlock(&watch.lock);
+		if (running->failover)
+			check_copy(running);
 		poll_file(running, asked != watch.answered);
 		pthread_mutex_lock(&watch.lock);
 		watch.answered = asked;
@@ -282,5 +299,10 @@ json_t *config_watch_json(void)
 		o = warning("not_stored",
 			    "has no copy in state_dir, so a failover would apply any edit",
 			    strerror(-applied_error()), "repair state_dir, then reload");
+	if (!o && copy_error)
+		o = warning("not_stored",
+			    "has an unreadable copy in state_dir, so a failover would fail",
+			    strerror(copy_error),
+			    "'holdfast reload' writes " APPLIED_NAME " again");
 	return o ?: json_null();
 }

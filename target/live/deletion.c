@@ -46,7 +46,7 @@ enum { VERSION = 1, RECORD_MAX = 4 * PATH_MAX, WAIT_MS = 20000, SLICE_MS = 100, 
 /* Ceph forgets a dead client's watch after 30 s. */
 enum { UNWATCHED_MS = 40000, UNWATCHED_POLL_US = 200000, FULL_POLLS = 5, ABANDONED_MS = 30000 };
 
-static const char keep_data[] = "'holdfast lun remove' removes the LUN, and leaves its data";
+static const char keep_data[] = "remove the LUN with 'holdfast lun remove', which leaves its data";
 
 /* ---- the intent record ----------------------------------------------------------------------- */
 
@@ -157,19 +157,19 @@ static int intent_write(const struct lu *lu, uint64_t stamp, const char *id, con
 /* ---- other users of the data ----------------------------------------------------------------- */
 
 /*
- * The name of a LUN other than `own` that needs the file at path, or NULL. A disk that hangs ends
- * the search; then only locks protect the file.
+ * *name: of a LUN other than `own` that needs the file at path, or NULL. Returns 0 or -errno. The
+ * disk of another LUN may hang or fail; then only locks protect the file.
  */
-static const char *file_user(const char *path, const struct lu *own, void (*alive)(void))
+static int file_user(const char *path, const struct lu *own, void (*alive)(void), const char **name)
 {
 	const struct served *now = served();
-	const char *name = NULL;
 	struct probe *probes;
 	unsigned n = 0, at = 0;
 	struct stat st;
 
+	*name = NULL;
 	if (stat(path, &st))
-		return NULL;
+		return errno == ENOENT ? 0 : -errno;
 	probes = must_alloc(now->nlus + 1, sizeof(*probes));
 	for (const struct config_target *t = now->cfg->targets;
 	     t && t < now->cfg->targets + now->cfg->ntargets; t++)
@@ -187,33 +187,39 @@ static const char *file_user(const char *path, const struct lu *own, void (*aliv
 	probes_run(now->cfg, now->cfg, probes, n, alive);
 	for (unsigned i = 0; i < n; i++)
 		if (*probes[i].problem)
-			name = probes[i].l->name;
+			*name = probes[i].l->name;
 	free(probes);
-	return name;
+	return 0;
 }
 
 /* For a file that Holdfast created: it may have done so for another LUN. */
 static int check_file_is_own(const struct lu *lu, const char *path, void (*alive)(void),
 			     struct snapshot_error *e)
 {
-	const char *user = file_user(path, lu, alive);
 	struct disk_mark mark;
+	const char *user;
 	bool copied;
+	int err = file_user(path, lu, alive, &user);
 
+	if (err)
+		return snapshot_io_error(e, err, "read", path);
 	if (user)
 		return snapshot_fail(e, -EBUSY, "refused", keep_data,
 				     "LUN %s is not deleted: LUN %s needs %s, too", lu->id.name,
 				     user, path);
-	if (!mark_get(path, daemon_state.state_dir, &mark, &copied) &&
-	    memcmp(mark.uuid, lu_known(lu)->uuid, sizeof(mark.uuid)) != 0)
+	err = mark_get(path, daemon_state.state_dir, &mark, &copied);
+	if (mark_is_unread(err) && err != -ENOENT)
+		return snapshot_io_error(e, err, "read the mark of", path);
+	if (!err && memcmp(mark.uuid, lu_known(lu)->uuid, sizeof(mark.uuid)) != 0)
 		return snapshot_fail(e, -EBUSY, "refused", keep_data,
 				     "LUN %s is not deleted: %s is the disk of %s", lu->id.name,
 				     path, mark.lun);
-	if (backend_busy(lu->be) && file_check_unlocked(path) == -EWOULDBLOCK)
+	err = backend_busy(lu->be) ? file_check_unlocked(path) : 0;
+	if (err == -EWOULDBLOCK)
 		return snapshot_fail(e, -EBUSY, "refused", keep_data,
 				     "LUN %s is not deleted: another process has locked %s",
 				     lu->id.name, path);
-	return 0;
+	return err && err != -ENOENT ? snapshot_io_error(e, err, "lock", path) : 0;
 }
 
 /* ---- prepare --------------------------------------------------------------------------------- */
@@ -250,7 +256,8 @@ static int check_store(const struct lu *lu, bool planned, bool dry_run, char id[
 	else if (l->path && !l->handler)
 		err = created_id(lu, l->path, dry_run, id);
 	else if (!l->path && !l->config)
-		return snapshot_fail(e, err, "refused", "use 'holdfast lun remove'",
+		return snapshot_fail(e, err, "refused",
+				     "remove the LUN instead, with 'holdfast lun remove'",
 				     "LUN %s has no file or image to delete", l->name);
 	if (err == -ENOENT && planned)
 		return 0;
@@ -365,49 +372,92 @@ static int commit(const char *name, bool drop)
 	return drop && unlink(from) ? -errno : 0;
 }
 
-/* Calls fn with the name of each record. */
-static void records_each(void (*fn)(const char *name))
+/* Calls fn with the name of each record, until it fails. Both return 0 or -errno. */
+static int records_each(int (*fn)(const char *name))
 {
 	char path[PATH_MAX];
 	struct dirent *d;
 	DIR *dir;
+	int err;
 
 	record_path(path, "", "");
 	dir = opendir(path);
-	while (dir && (d = readdir(dir))) {
+	err = dir || errno == ENOENT || errno == ENOTDIR ? 0 : -errno;
+	while (dir && !err && (d = state_dir_next(dir, &err))) {
 		char *suffix = strrchr(d->d_name, '.');
 
 		if (!suffix || (strcmp(suffix, PREPARED) != 0 && strcmp(suffix, COMMITTED) != 0))
 			continue;
 		*suffix = '\0';
 		if (text_is_lun_name(d->d_name))
-			fn(d->d_name);
+			err = fn(d->d_name);
 	}
 	if (dir)
 		closedir(dir);
+	return err;
 }
 
-static bool is_wanted(const char *name, const struct intent *in)
+/* After the error err of records_each(). A rename needs no permission on the directory itself. */
+static void records_set_aside(int err)
 {
-	if (!is_configured(daemon_cfg(), NULL, in) &&
-	    !(in->store.path && file_user(in->store.path, NULL, NULL)))
-		return false;
+	char dir[PATH_MAX], aside[PATH_MAX + 32];
+	bool failed;
+
+	__atomic_store_n(&had_records, true, __ATOMIC_RELAXED);
+	(void)snprintf(dir, sizeof(dir), "%s/deleting", daemon_state.state_dir);
+	(void)snprintf(aside, sizeof(aside), "%s.dropped-%016llx", dir, random_u64());
+	failed = rename(dir, aside) || state_sync_dir(aside);
+	log_warn("event=%s path=%s msg=\"interrupted deletions cannot be checked, so their data "
+		 "stays: %s\"",
+		 failed ? "lun_delete_failed" : "lun_delete_dropped", LOG_Q(failed ? dir : aside),
+		 strerror(-err));
+}
+
+/* Returns 1, 0 or -errno. */
+static int is_wanted(const char *name, const struct intent *in)
+{
+	if (!is_configured(daemon_cfg(), NULL, in)) {
+		const char *user = NULL;
+		const int err = in->store.path ? file_user(in->store.path, NULL, NULL, &user) : 0;
+
+		if (!user)
+			return err;
+	}
 	log_warn("event=lun_delete_dropped lun=%s msg=\"the configuration has its backing store or "
 		 "its uuid again, so nothing more is deleted\"",
 		 name);
-	return true;
+	return 1;
 }
 
-/* Otherwise the record would delete the data once that LUN is merely removed. */
-static void drop_if_wanted(const char *name)
+/*
+ * A record whose data is configured again would delete it once that LUN is merely removed. So might
+ * one that cannot be read now. Without only_unread it needs a visit. Returns 0 or -errno.
+ */
+static int drop_if_unsafe(const char *name, bool only_unread)
 {
 	char path[PATH_MAX];
 	struct intent in;
+	bool unsafe;
+	int err;
 
 	record_path(path, name, COMMITTED);
-	if (!intent_read(path, &in) && is_wanted(name, &in) && !unlink(path))
-		(void)state_sync_dir(path);
+	err = intent_read(path, &in);
+	unsafe = err ? err != -ENOENT : !only_unread && is_wanted(name, &in) > 0;
 	json_decref(in.json);
+	if (!unsafe)
+		return 0;
+	if (unlink(path))
+		return errno == ENOENT ? 0 : -errno;
+	if (err)
+		log_warn("event=lun_delete_dropped lun=%s msg=\"its record cannot be read, so its "
+			 "data stays: %s\"",
+			 name, strerror(-err));
+	return state_sync_dir(path);
+}
+
+static int drop_if_wanted(const char *name)
+{
+	return drop_if_unsafe(name, false);
 }
 
 static bool is_record(const char *file)
@@ -433,10 +483,13 @@ void deletions_drop_wanted(json_t *files, const struct config *next)
 
 void deletions_reloaded(const char *deleted)
 {
-	if (__atomic_load_n(&had_records, __ATOMIC_RELAXED))
-		records_each(drop_if_wanted);
-	if (deleted)
+	const int err =
+		__atomic_load_n(&had_records, __ATOMIC_RELAXED) ? records_each(drop_if_wanted) : 0;
+
+	if (deleted) /* such a reload adds no LUN */
 		(void)commit(deleted, false);
+	else if (err)
+		records_set_aside(err);
 }
 
 /* ---- purge ----------------------------------------------------------------------------------- */
@@ -474,21 +527,23 @@ static int purge_data(const struct intent *in, struct snapshot_error *e)
 	return err ? snapshot_io_error(e, err, "delete", in->store.path) : 0;
 }
 
-static bool is_reserved(const struct intent *in)
+/* Returns 1, 0 or -errno, and so does the next. */
+static int is_reserved(const char *name, const struct intent *in, struct snapshot_error *e)
 {
-	struct pr_state *saved = saved_look_pr(in->state, in->uuid);
+	struct pr_state *saved;
+	const int err = saved_look_pr(in->state, in->uuid, &saved);
 	const bool reserved = saved && saved->type;
 
 	free(saved);
-	return reserved;
+	return err ? snapshot_io_error(e, err, "read the reservations of", name) : reserved;
 }
 
 /* A host can reserve the LUN until it is closed, which is much later if the command was killed. */
-static bool was_reserved(const char *name, const struct intent *in)
+static int was_reserved(const char *name, const struct intent *in, struct snapshot_error *e)
 {
-	const bool reserved = is_reserved(in);
+	const int reserved = is_reserved(name, in, e);
 
-	if (reserved)
+	if (reserved > 0)
 		log_warn(
 			"event=lun_delete_dropped lun=%s msg=\"a host has reserved it since, so it "
 			"is only removed, and %s stays\"",
@@ -514,8 +569,9 @@ static int empty_if_full(const char *name, const struct intent *in, struct snaps
 	(void)snprintf(cluster, sizeof(cluster), "%s/%s", daemon_cfg()->cluster.pool,
 		       daemon_cfg()->cluster.name);
 	visit_end(&visit);
-	if (wanted || is_reserved(in))
-		return 0;
+	r = wanted ? 1 : is_reserved(name, in, e);
+	if (r)
+		return r < 0 ? r : 0;
 	r = image_empty_if_full(&in->store, in->id, cluster, why, sizeof(why));
 	if (r <= 0)
 		return r ? snapshot_fail(e, r, "failed", NULL, "%s", why) : 0;
@@ -549,8 +605,7 @@ static int await_unwatched(const char *name, const struct intent *in, struct sna
 static int purge(const char *name, const struct intent *in, struct snapshot_error *e)
 {
 	struct visit visit;
-	bool wanted;
-	int err = state_is_shared(in->state) ? await_unwatched(name, in, e) : 0;
+	int stays, err = state_is_shared(in->state) ? await_unwatched(name, in, e) : 0;
 
 	if (err)
 		return err;
@@ -563,10 +618,13 @@ static int purge(const char *name, const struct intent *in, struct snapshot_erro
 		return snapshot_fail(e, -ENOTCONN, "failed", NULL,
 				     "this gateway's configuration may be outdated");
 	visit_begin(&visit);
-	wanted = is_wanted(name, in);
+	stays = is_wanted(name, in);
 	visit_end(&visit);
-	if (wanted || was_reserved(name, in))
-		return 0;
+	if (stays < 0)
+		return snapshot_io_error(e, stays, "read", in->store.path);
+	stays = stays ?: was_reserved(name, in, e);
+	if (stays)
+		return stays < 0 ? stays : 0;
 	err = purge_data(in, e);
 	if (err)
 		return err;
@@ -729,10 +787,15 @@ int deletion_purge(const char *name, void (*alive)(void), struct snapshot_error 
 	return r;
 }
 
-static void resume(const char *name)
+static int resume(const char *name)
 {
+	int err;
+
 	__atomic_store_n(&had_records, true, __ATOMIC_RELAXED);
-	job_put(&attempt_get(name, false)->job);
+	err = drop_if_unsafe(name, true);
+	if (!err)
+		job_put(&attempt_get(name, false)->job);
+	return err;
 }
 
 /* A record that was there the last time, too, is not being purged by the gateway that made it. */
@@ -756,7 +819,10 @@ void deletions_poll(void)
 
 static void resume_main(void *unused)
 {
-	records_each(resume);
+	const int err = records_each(resume);
+
+	if (err)
+		records_set_aside(err);
 }
 
 void deletions_init(void)

@@ -8,7 +8,8 @@
  *    NAME.committed. No other file commits it, so a later `lun remove` never destroys data.
  * 3. Purge. Snapshots, data, saved state and identity are removed, and then the record. The next
  *    start, or the next request for that name, repeats this step. Nothing is removed if the LUN was
- *    reserved in the end, or if the configuration has its data again.
+ *    reserved in the end, or if the configuration has its data again. A start or reload drops the
+ *    records that it cannot read, because it cannot rule that out.
  *
  * Format 1 of the record is a JSON object of strings, but for "version":
  *

@@ -398,6 +398,7 @@ bool facts_gather(struct facts *f, const struct served *now, const struct config
 	/* Without a LUN, nothing else has loaded it. */
 	if (!now->nlus)
 		host_luns_load(daemon_state.state_dir);
+	f->seen_error = host_luns_complete();
 	/* What may block comes first, so that sessions and reservations are up to date. */
 	luns_gather(f, now, next, dry_run, alive);
 	rcall_each(gather_here, f);

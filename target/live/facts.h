@@ -14,6 +14,7 @@ struct facts {
 	struct impact_session *sessions;
 	unsigned nsessions, room;
 	struct host_luns *seen;
+	int seen_error; /* -errno: it lacks what hosts saw before the daemon started */
 	struct impact_host *hosts;
 };
 

@@ -373,11 +373,17 @@ static void check_lun(const struct run *r, int at)
 		check_data(r, at);
 	if (closes && r->now.facts[at].rolling_back)
 		emit_lun(r, at,
-			 (struct impact){ .kind = IMPACT_DATA_LOST,
-					  .verdict = IMPACT_REFUSED,
-					  .why = "is being rolled back, and this change would "
-						 "interrupt that: wait until 'holdfast snapshot "
-						 "list' shows no running job" });
+			 (struct impact){
+				 .kind = IMPACT_DATA_LOST,
+				 .verdict = IMPACT_REFUSED,
+				 .why = "is being rolled back, and this change would interrupt "
+					"that: wait for its end (see 'holdfast snapshot list')" });
+	if (!stays && r->now.facts[at].pr_unread)
+		emit_lun(r, at,
+			 (struct impact){
+				 .kind = IMPACT_TAKEN_AWAY,
+				 .verdict = IMPACT_FORCE,
+				 .what = "removed, but its saved reservations cannot be read" });
 	if (a->online)
 		check_taken_away(r, at);
 	if (stays && !check_size(r, at))

@@ -38,6 +38,7 @@ struct impact_lun {
 	bool deleted, replaced; /* its open file has no name any more */
 	bool rolling_back;	/* this daemon is restoring a snapshot of it */
 	const struct pr_state *pr; /* NULL: unknown */
+	bool pr_unread;		   /* it is offline, and its saved reservations cannot be read */
 	bool reserved6;
 	struct nexus reserved6_by;
 };

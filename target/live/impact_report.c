@@ -33,7 +33,8 @@ static const struct {
 	[IMPACT_PREVIOUS_SECRET] = { "previous_secret",
 				     "no longer accepts the previous CHAP secret of",
 				     "its sessions still use it, and could not reconnect (first "
-				     "run 'holdfast host script' for the host, and restart it)" },
+				     "give the host its new secret with 'holdfast host script', "
+				     "and restart it)" },
 	[IMPACT_WITHHELD] = { "withheld", "withholds new LUNs and write access from",
 			      "the sessions have not proved the present CHAP credentials "
 			      "('holdfast "
@@ -222,7 +223,9 @@ static json_t *effect_json(const struct group *g)
 struct impact_report impact_report(const struct impact_input *in)
 {
 	struct groups g = { .v = must_alloc(1, sizeof(*g.v)), .room = 1, .index = json_object() };
-	struct impact_report r = { .effects = json_array(), .reasons = json_array() };
+	struct impact_report r = { .effects = json_array(),
+				   .reasons = json_array(),
+				   .losses = json_array() };
 
 	impact_each(in, group_add, &g);
 	r.verdict = g.worst;
@@ -233,6 +236,8 @@ struct impact_report impact_report(const struct impact_input *in)
 				continue;
 			if (one->effect.initiator)
 				json_array_append_new(r.effects, effect_json(one));
+			if (kind == IMPACT_DATA_LOST)
+				json_array_append_new(r.losses, sentence(one, false));
 			if (g.worst != IMPACT_NAMED && one->effect.verdict == g.worst) {
 				r.backend = kind == IMPACT_UNSERVED &&
 					    (r.backend || !json_array_size(r.reasons));
@@ -249,5 +254,6 @@ void impact_report_free(struct impact_report *r)
 {
 	json_decref(r->effects);
 	json_decref(r->reasons);
+	json_decref(r->losses);
 	*r = (struct impact_report){ .verdict = IMPACT_NAMED };
 }

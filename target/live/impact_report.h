@@ -12,6 +12,7 @@ struct impact_report {
 	json_t *effects;	     /* on hosts; see `reload` in holdfast-control(7) */
 	json_t *reasons;	     /* a sentence for each effect that has this verdict */
 	bool backend;		     /* all of them are about backing stores */
+	json_t *losses;		     /* a sentence for each LUN that would lose its data */
 };
 
 /* Evaluates the change. The caller frees the result with impact_report_free(). */

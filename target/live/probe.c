@@ -149,8 +149,12 @@ static void probe_answer(struct disk_check *d, struct probe *p)
 		p->facts.full_copies = look_snapshots_are_copies(p->l);
 	if (p->questions & PROBE_SNAPSHOTS_DIR)
 		probe_snapshots_dir(cfg, p);
-	if (p->questions & PROBE_PR)
-		p->facts.pr = saved_look_pr(tie.state_dir, p->facts.uuid);
+	if (p->questions & PROBE_PR) {
+		struct pr_state *pr;
+
+		p->facts.pr_unread = saved_look_pr(tie.state_dir, p->facts.uuid, &pr);
+		p->facts.pr = pr;
+	}
 }
 
 /* ---- the job --------------------------------------------------------------------------------- */

@@ -319,6 +319,10 @@ static enum reload_end judge(struct reload *r, struct plan *p, const struct conf
 	if (report->verdict > (r->force ? IMPACT_FORCE : IMPACT_NAMED) &&
 	    (r->dry_run || !r->shared))
 		return refuse_for(r, report);
+	if (facts->seen_error && !r->force && (r->dry_run || !r->shared))
+		return refuse(r, RELOAD_FAILED,
+			      "host-luns in state_dir cannot be read, so the effects on hosts are "
+			      "unknown: make it readable, or add --force");
 	p->disks = calloc(p->nluns + 1, sizeof(*p->disks));
 	if (!p->disks)
 		return refuse(r, RELOAD_FAILED, "out of memory");
@@ -390,6 +394,7 @@ static enum reload_end run(struct reload *r, struct config *cfg, char *said)
 		schedules_put(&facts, &p, warnings);
 	if (next && r->dry_run) {
 		daemon_take_back(next);
+		json_array_extend(warnings, report.losses);
 		problems_put(&facts, &p, json_object_get(r->result, "unserved"), warnings);
 		unfinished_put(NULL, json_object_get(r->result, "unfinished"));
 	} else if (next) {

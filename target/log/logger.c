@@ -322,6 +322,7 @@ void log_thread_stop(void)
 	/* Wait longer than the logger waits for a reader. */
 	if (!completion_wait(&logger_over, 2 * LOG_STOP_MS)) {
 		__atomic_store_n(&logger_stuck, true, __ATOMIC_RELAXED);
+		pthread_detach(logger);
 		return;
 	}
 	pthread_join(logger, NULL);

@@ -216,22 +216,28 @@ static void unflushed_start(struct unflushed *u, bool look)
 
 void unflushed_open(struct lu *lu, const char *state_dir)
 {
-	struct unflushed *u = unflushed_new(lu);
-	bool lost = false;
-	int err;
+	struct unflushed_found f;
 
-	if (!u)
-		return;
-	err = writers_open(state_dir, lu->id.uuid, &u->file, &u->list, &lost);
-	if (!u->file) {
-		free(u);
+	f.err = writers_open(state_dir, lu->id.uuid, &f.file, &f.list, &f.lost);
+	unflushed_take(lu, &f);
+}
+
+void unflushed_take(struct lu *lu, struct unflushed_found *found)
+{
+	struct unflushed *u = found->file ? unflushed_new(lu) : NULL;
+
+	if (!u) {
+		writers_close(found->file);
+		writers_free(&found->list);
 		return;
 	}
-	if (err)
+	u->file = found->file;
+	u->list = found->list;
+	if (found->err)
 		log_warn("event=writers_unread lun=%s err=%d msg=\"who wrote last cannot be read: "
 			 "after a loss of power nobody is told of lost writes\"",
-			 lu->id.name, -err);
-	if (lost)
+			 lu->id.name, -found->err);
+	if (found->lost)
 		event_report(EVENT("incident", "lost_writes", lu->id.name,
 				   "check the file systems of hosts that did not restart"),
 			     "%s: unflushed writes may be lost, so the next flush from each "

@@ -35,6 +35,17 @@ struct unflushed;
  * lock, before it is ready, on a thread that may block. Without memory nothing is kept for this LU.
  */
 void unflushed_open(struct lu *lu, const char *state_dir);
+
+/* The results of writers_open(). */
+struct unflushed_found {
+	struct writers_file *file;
+	struct writers list;
+	bool lost;
+	int err;
+};
+/* In place of unflushed_open(), for a caller that has read the list. Takes over file and list. */
+void unflushed_take(struct lu *lu, struct unflushed_found *found);
+
 /* The daemon stops. flushed: all written data is on the medium. rcall_flush() has to follow. */
 void unflushed_stop(struct lu *lu, bool flushed);
 /* Whether its files or the disk are being written. On the LU's home. */

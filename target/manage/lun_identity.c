@@ -75,16 +75,21 @@ void opening_set_identity(struct opening *o, const uint8_t uuid[16])
 	}
 }
 
+static int uuid_unread(const char *state_dir, int r, char *err, size_t errlen)
+{
+	snprintf(err, errlen, "its uuid in %s cannot be read: %s", state_dir, strerror(-r));
+	return r;
+}
+
 int opening_find_identity(struct opening *o, const struct tie_lun *tie, char *err, size_t errlen)
 {
 	uint8_t uuid[16];
 	int known = tie_identity(tie, uuid);
 
 	if (known < 0)
-		snprintf(err, errlen, "its uuid in %s cannot be read: %s", tie->state_dir,
-			 strerror(-known));
-	if (known <= 0)
-		return known;
+		return uuid_unread(tie->state_dir, known, err, errlen);
+	if (!known)
+		return 0;
 	if (o->known_as && memcmp(uuid, o->uuid, sizeof(uuid))) {
 		snprintf(err, errlen, "hosts know it by another uuid: restart the daemon");
 		return -EEXIST;
@@ -161,10 +166,11 @@ static int names_retire(const struct opening *o)
 int opening_retire_predecessor(struct opening *o, char *err, size_t errlen)
 {
 	uint8_t uuid[16];
-	int r = 0;
+	int r = o->added ? identity_get(daemon_state.state_dir, o->l->uuid, uuid) : -ENOENT;
 
-	if (o->added && !identity_get(daemon_state.state_dir, o->l->uuid, uuid))
-		r = names_retire(o);
+	if (r < 0 && r != -ENOENT && r != -EIDRM && r != -EUCLEAN)
+		return uuid_unread(daemon_state.state_dir, r, err, errlen);
+	r = r ? 0 : names_retire(o);
 	if (r)
 		snprintf(err, errlen, "%s cannot be written: %s", daemon_state.state_dir,
 			 strerror(-r));

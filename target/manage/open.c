@@ -33,7 +33,7 @@ static bool served_before(const struct opening *o, char name[STATE_NAME_MAX])
 		return false;
 	state_name(name, o->uuid, "state");
 	snprintf(path, sizeof(path), "%s/%s", opening_state(o), name);
-	return state_exists(path) || errno != ENOENT;
+	return state_lookup(path) != -ENOENT;
 }
 
 /* Then no file would be created there, even without the LU's saved state. path may be NULL. */
@@ -91,7 +91,7 @@ int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen)
 	before = served_before(o, state);
 	backend_existing(o->be, before);
 	/* If a missing file can be opened, the backend has created it. */
-	tie.created = !o->known_as && tie.path && access(tie.path, F_OK) && errno == ENOENT;
+	tie.created = !o->known_as && tie.path && state_lookup(tie.path) == -ENOENT;
 	r = backend_try(o->be);
 	if (r == -ENOENT && before && o->share) /* its state is in Ceph */
 		snprintf(err, errlen, "%s. For a new one use 'rbd create'", o->be->errbuf);
@@ -152,8 +152,40 @@ static int stay_offline(struct opening *o)
 	return 0;
 }
 
+static bool inherits_writers(const struct opening *o)
+{
+	return o->handover && o->handover->state_inherited && o->handover->writers.kept;
+}
+
+/* Reads who may have lost writes, and opens the snapshots. After an error *w holds nothing. */
+static int open_records(struct opening *o, struct unflushed_found *w, char *err, size_t errlen)
+{
+	char name[STATE_NAME_MAX];
+	int r;
+
+	if (o->l->path && !inherits_writers(o))
+		w->err = writers_open(daemon_state.state_dir, o->lu->id.uuid, &w->file, &w->list,
+				      &w->lost);
+	r = w->err == -EBADMSG || w->err == -ENOMEM ? 0 : w->err;
+	if (r) {
+		state_name(name, o->lu->id.uuid, "writers");
+		snprintf(err, errlen,
+			 "cannot read %s/%s: %s. If it is removed, no host is told of writes that "
+			 "a power failure has lost",
+			 daemon_state.state_dir, name, strerror(-r));
+		backend_unuse(o->be);
+	}
+	r = r ?: opening_open_snapshots(o, err, errlen);
+	if (r) {
+		writers_close(w->file);
+		writers_free(&w->list);
+	}
+	return r;
+}
+
 static int attempt(struct opening *o)
 {
+	struct unflushed_found writers = { .file = NULL };
 	struct shown_again *shown;
 	char err[WHY_MAX] = "";
 	int r = opening_retire_predecessor(o, err, sizeof(err));
@@ -177,7 +209,7 @@ static int attempt(struct opening *o)
 		o->entered = false;
 		return -EWOULDBLOCK;
 	}
-	r = r ? r : opening_open_snapshots(o, err, sizeof(err));
+	r = r ? r : open_records(o, &writers, err, sizeof(err));
 	if (r == -ESHUTDOWN && o->share) {
 		share_outdated(o->share);
 		r = -EWOULDBLOCK;
@@ -208,10 +240,10 @@ static int attempt(struct opening *o)
 	}
 	o->lu->saved_state = o->saved_state;
 	ua_load(o->lu, &o->img);
-	if (o->handover && o->handover->state_inherited && o->handover->writers.kept)
+	if (inherits_writers(o))
 		unflushed_inherit(o->lu, daemon_state.state_dir, &o->handover->writers);
 	else if (o->l->path)
-		unflushed_open(o->lu, daemon_state.state_dir);
+		unflushed_take(o->lu, &writers);
 	shown = opening_compare_shown(o, 0);
 	o->img.wce_changed |= shown_again_wce_changed(shown);
 	__atomic_store_n(&o->known, true, __ATOMIC_RELEASE);

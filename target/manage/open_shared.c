@@ -21,9 +21,13 @@ int opening_import_state(struct opening *o, const struct tie_lun *tie, char *err
 	char name[STATE_NAME_MAX], from[4096], to[128];
 	struct disk_mark m;
 	bool copied, rescued;
-	int r;
+	int r = mark_home_get(&tie->home, &m, &copied);
 
-	if (mark_home_get(&tie->home, &m, &copied) || copied)
+	if (mark_is_unread(r)) {
+		snprintf(err, errlen, "cannot read the mark of %s: %s", o->l->name, strerror(-r));
+		return r;
+	}
+	if (r || copied)
 		return 0;
 	if (memcmp(m.uuid, tie->uuid, sizeof(m.uuid)) != 0) {
 		if (o->l->uuid_given)
@@ -34,7 +38,12 @@ int opening_import_state(struct opening *o, const struct tie_lun *tie, char *err
 	}
 	state_name(name, m.uuid, "rescued"); /* cluster/state_mirror.h */
 	snprintf(from, sizeof(from), "%s/%s", daemon_state.state_dir, name);
-	rescued = state_exists(from);
+	r = state_lookup(from);
+	if (r && r != -ENOENT) {
+		snprintf(err, errlen, "cannot read %.700s: %s", from, strerror(-r));
+		return r;
+	}
+	rescued = !r;
 	/* The file of a former single server is outdated once gateways have served the image. */
 	if (!rescued && (o->l->uuid_given || mark_is_shared(&m)))
 		return 0;
@@ -42,7 +51,9 @@ int opening_import_state(struct opening *o, const struct tie_lun *tie, char *err
 	if (!rescued)
 		snprintf(from, sizeof(from), "%s/%s", daemon_state.state_dir, name);
 	snprintf(to, sizeof(to), "%s/%s", opening_state(o), name);
-	r = state_exists(to) ? -EEXIST : state_copy(from, to);
+	r = state_lookup(to) ?: -EEXIST;
+	if (r == -ENOENT)
+		r = state_copy(from, to);
 	if (rescued && (!r || r == -EEXIST))
 		(void)state_remove(from);
 	if (!r)

@@ -13,6 +13,7 @@
 #include <urcu/list.h>
 
 #include "target/log/log.h"
+#include "target/manage/admission.h"
 #include "target/manage/close.h"
 #include "target/manage/daemon_state.h"
 #include "target/manage/open.h"
@@ -115,7 +116,7 @@ static int state_dir_open(char *err, size_t errlen)
 		there = true;
 	}
 	pthread_mutex_unlock(&one);
-	return r;
+	return r ?: admission_load(dir, err, errlen);
 }
 
 void openers_open_state_dir(void)

@@ -9,6 +9,7 @@
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/log/log.h"
+#include "target/manage/admission.h"
 #include "target/qos/host_rate.h"
 #include "target/manage/open.h"
 #include "target/loop/buf.h"
@@ -340,6 +341,7 @@ void daemon_teardown(struct daemon *d, void (*closed)(void))
 	}
 	host_rates_set(NULL, 0);
 	host_luns_end();
+	admission_end();
 	if (s)
 		daemon_forget(s);
 	free(d->state_dir);

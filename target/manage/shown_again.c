@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/manage/shown_again.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -117,6 +118,22 @@ static uint32_t differs(const struct shown *was, const struct shown *is)
 	return ua;
 }
 
+/* False: there is no record. After an error, *was makes hosts read capacity and modes again. */
+static bool recall(const struct shown_again *a, const char *who, uint16_t lun, struct shown *was)
+{
+	const int err = shown_get(a->state_dir, who, lun, was);
+
+	if (!err || err == -ENOENT)
+		return !err;
+	log_warn("event=lun_shown lun=%s err=%d msg=\"its former properties cannot be read, so "
+		 "they count as changed\"",
+		 a->name, -err);
+	*was = a->now;
+	was->size = 0;
+	was->flags ^= SHOWN_WRITE_CACHE | SHOWN_COPY_OFFLOAD;
+	return true;
+}
+
 /* Tells hosts what differs from `was`. Returns whether the record has to be written anew. */
 static bool tell(struct shown_again *a, const struct shown *was, uint16_t lun, const char *host)
 {
@@ -159,10 +176,10 @@ static void look_host(struct shown_again *a, const struct lun_map *own, const st
 
 		if (m->lus[i] != a->lu)
 			continue;
-		known = shown_get(a->state_dir, who, lun, &was);
+		known = recall(a, who, lun, &was);
 		if (!known && !own)
 			continue; /* it has always seen what all see */
-		known = known || shown_get(a->state_dir, target, lun, &was);
+		known = known || recall(a, target, lun, &was);
 		if (!known || tell(a, &was, lun, a->grant->name))
 			record_add(a, who, lun);
 	}
@@ -204,8 +221,7 @@ struct shown_again *shown_again_look(struct lu *lu, const char *state_dir,
 	a->now = shown_of(lu, l);
 	/* First the hosts, because they may have seen what the target showed before. */
 	look_hosts(a);
-	if (!shown_get(state_dir, lu->node->name, lu->id.lun, &was) ||
-	    tell(a, &was, lu->id.lun, NULL))
+	if (!recall(a, lu->node->name, lu->id.lun, &was) || tell(a, &was, lu->id.lun, NULL))
 		record_add(a, lu->node->name, lu->id.lun);
 	if (a->records)
 		return a;

@@ -10,6 +10,7 @@
 #include "target/cluster/cluster.h"
 #include "target/cluster/shared_config.h"
 #include "target/config/config_lookup.h"
+#include "target/manage/admission.h"
 #include "target/net/admit.h"
 #include "target/observe/clones.h"
 #include "target/net/conn.h"
@@ -209,6 +210,10 @@ static void admit(struct conn *c, struct admission *a)
 		refuse(c, 3, 1, "this gateway is cut off from Ceph");
 		return;
 	}
+	if (luns && admission_verdict(l->initiator, node->name) == ADMIT_REFUSED) {
+		refuse(c, 3, 1, "the host is not admitted after a recovery: see 'holdfast status'");
+		return;
+	}
 	if (l->tsih && !reinstates(c, old))
 		return;
 	if (old) {
@@ -230,6 +235,7 @@ static void admit(struct conn *c, struct admission *a)
 	}
 	c->claim = NULL;
 	c->session = s;
+	scan_check_begin(s);
 	__atomic_add_fetch(&logins.admitted, 1, __ATOMIC_RELAXED);
 	if (node)
 		witness_login(luns, &a->nexus);

@@ -200,6 +200,10 @@ static void cmd_end(struct conn *c)
 	c->rx.task = NULL;
 	t->out.got = t->out.asked = t->out.bad && !t->run.out ? 0 : c->rx.len;
 	s->bytes_in += c->rx.len;
+	if (!s->scan.over && !scan_check_passes(s, t)) {
+		task_put(t);
+		return;
+	}
 	if (!s->cmds++)
 		session_path_first_command(s, t->cmd.scsi.cdb);
 	switch (session_take_cmdsn(s, t->cmdsn, t->immediate)) {

@@ -11,6 +11,7 @@
 #include "target/manage/daemon_state.h"
 #include "target/iscsi/login.h"
 #include "target/net/registry.h"
+#include "target/net/scan_check.h"
 #include "target/net/task.h"
 #include "target/net/unacked.h"
 
@@ -93,6 +94,7 @@ struct session {
 	struct text text;
 	char *text_out;
 
+	struct scan_check scan;
 	uint64_t cmds, bytes_in, bytes_out;
 	uint64_t timed, timed_ns; /* reads, writes and flushes, and the sum of their times */
 	struct delays delays;	  /* of its commands, by limits of any kind */

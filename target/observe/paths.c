@@ -18,7 +18,7 @@
 #include "target/state/state_json.h"
 
 enum {
-	ADDRESS_MAX = 48,				 /* bytes */
+	ADDRESS_MAX = PATH_ADDRESS_MAX,
 	WHY_MAX = sizeof(PATH_RENAMED) + ISCSI_NAME_MAX, /* bytes */
 	/* Repeated refusals are stored at most this often, because anybody can cause them. */
 	REFUSAL_US = 60000000,
@@ -60,6 +60,7 @@ static void drop_missing(struct host_row *r);
 static void store(void);
 static struct host_index table = HOST_INDEX(table, sizeof(struct host), drop_missing, store);
 static char file[PATH_MAX];
+static struct path_stranger strangers[PATH_STRANGERS]; /* under the table's lock */
 
 /* Hosts are rebooted one at a time, so several that fall silent together have an outage. */
 static struct {
@@ -605,6 +606,25 @@ static struct host *host_at(const char *portal, const char *address)
 	return found;
 }
 
+/* With the lock. */
+static void note_stranger(const char *initiator, const char *address)
+{
+	unsigned at = 0;
+
+	while (at < PATH_STRANGERS - 1 && strcmp(strangers[at].initiator, initiator) != 0)
+		at++;
+	memmove(strangers + 1, strangers, at * sizeof(*strangers));
+	(void)snprintf(strangers->initiator, sizeof(strangers->initiator), "%s", initiator);
+	(void)snprintf(strangers->address, sizeof(strangers->address), "%s", address);
+}
+
+void paths_strangers(struct path_stranger out[PATH_STRANGERS])
+{
+	pthread_mutex_lock(&table.lock);
+	memcpy(out, strangers, sizeof(strangers));
+	pthread_mutex_unlock(&table.lock);
+}
+
 void path_refused_stranger(const struct path_key *key)
 {
 	static uint64_t second, searches;
@@ -614,6 +634,7 @@ void path_refused_stranger(const struct path_key *key)
 
 	address_of(key, address);
 	pthread_mutex_lock(&table.lock);
+	note_stranger(key->initiator, address);
 	searches = now_s > second ? 1 : searches + 1;
 	second = MAX(second, now_s);
 	h = searches <= SEARCHES_PER_S ? host_at(key->portal, address) : NULL;

@@ -13,6 +13,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "scsi/nexus.h"
+
 /* So many pairs of host and target without a session are kept; the longest inactive ones go. */
 enum { PATHS_IDLE_MAX = 16384 };
 
@@ -54,6 +56,13 @@ void path_refused(const struct path_key *key, const char *why);
  * this host is away, it was probably reinstalled: records a refusal of it, with PATH_RENAMED.
  */
 void path_refused_stranger(const struct path_key *key);
+/* The last such initiators, whatever their address. They are not stored. */
+enum { PATH_STRANGERS = 8, PATH_ADDRESS_MAX = 48 /* bytes */ };
+struct path_stranger {
+	char initiator[ISCSI_NAME_MAX + 1], address[PATH_ADDRESS_MAX];
+};
+/* Copies them, newest first; unused entries have empty names. Any thread. */
+void paths_strangers(struct path_stranger out[PATH_STRANGERS]);
 /* Drops the refusals of an initiator, and its paths that are down. */
 void paths_forget_missing(const char *initiator);
 

@@ -40,8 +40,8 @@ static int flush_headers(const struct versions *v)
 	for (size_t i = 0; !err && i < json_array_size(names); i++) {
 		struct qcow2 q;
 
-		if (!qcow2_open(&q, v->dir, json_string_value(json_array_get(names, i)), O_RDONLY))
-			err = qcow2_flush(&q);
+		err = qcow2_open(&q, v->dir, json_string_value(json_array_get(names, i)), O_RDONLY);
+		err = err == -EBADMSG ? 0 : err ?: qcow2_flush(&q);
 		qcow2_close(&q);
 	}
 	json_decref(names);
@@ -55,8 +55,13 @@ static int free_hidden(const struct versions *v, const char *name, const char *s
 
 	snprintf(user, sizeof(user), "%s", successor);
 	for (unsigned i = 0; i < VERSIONS_MAX && !versions_find(v, user); i++) {
+		int n;
+
 		snprintf(file, sizeof(file), "%s.expired", user);
-		if (faccessat(v->dir, file, F_OK, 0) || find_successors(v, user, next) != 1)
+		n = faccessat(v->dir, file, F_OK, 0) ? -errno : find_successors(v, user, next);
+		if (n < 0 && n != -ENOENT)
+			return n;
+		if (n != 1)
 			break;
 		memcpy(user, next, sizeof(user));
 	}

@@ -188,7 +188,7 @@ bool incoming_needs_only_changes(const struct versions *v)
 	const json_t *previous = versions_find(v, "");
 
 	return previous && last_damaged(v) <= json_get_int(previous, "repaired") &&
-	       faccessat(v->dir, VERSION_INCOMING ".qcow2", F_OK, 0);
+	       faccessat(v->dir, VERSION_INCOMING ".qcow2", F_OK, 0) && errno == ENOENT;
 }
 
 /* A version that is larger, or whose tables are damaged, cannot be a backing file. */

@@ -6,10 +6,11 @@
 #ifndef TARGET_REPOSITORY_LAYERS_H
 #define TARGET_REPOSITORY_LAYERS_H
 
+#include "target/config/config_backup.h"
 #include "target/repository/link.h"
 #include "target/repository/qcow2.h"
 
-enum { VERSIONS_MAX = 900 }; /* of one LUN; each takes a descriptor */
+enum { VERSIONS_MAX = BACKUP_VERSIONS_MAX }; /* each takes a descriptor */
 
 struct layer_block {
 	const struct qcow2 *file; /* NULL: zeroes */

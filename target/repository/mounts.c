@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* The length of `point` if dir is in it and that exceeds `longest`; otherwise `longest`. */
@@ -26,10 +27,12 @@ static size_t longer_match(const char *dir, const char *point, size_t longest)
 static bool match_table(const char *dir, const char *table, size_t *longest)
 {
 	FILE *f = setmntent(table, "re");
+	char line[2 * PATH_MAX];
+	struct mntent entry;
 
 	if (!f)
 		return false;
-	for (const struct mntent *m; (m = getmntent(f));)
+	for (const struct mntent *m; (m = getmntent_r(f, &entry, line, sizeof(line)));)
 		if (strcmp(m->mnt_type, "autofs") != 0)
 			*longest = longer_match(dir, m->mnt_dir, *longest);
 	endmntent(f);
@@ -88,4 +91,26 @@ enum mount_verdict mount_check(const char *dir, char point[PATH_MAX])
 	return !mounted && (longer_match(point, "/mnt", 0) || longer_match(point, "/media", 0))
 		       ? MOUNT_DOUBTFUL
 		       : MOUNT_OK;
+}
+
+void mount_point_here(char point[PATH_MAX])
+{
+	size_t len = 0;
+
+	if (getcwd(point, PATH_MAX - 1) && match_table(point, "/proc/self/mounts", &len))
+		point[len++] = '/';
+	point[len] = '\0';
+}
+
+/* Swapped disks get the same device number, from which XFS also derives its f_fsid. */
+uint64_t mount_medium_here(void)
+{
+	struct statx st;
+	uint64_t born_ns = 0;
+
+	if (statx(AT_FDCWD, ".", 0, STATX_INO | STATX_BTIME, &st))
+		return 0;
+	if (st.stx_mask & STATX_BTIME)
+		born_ns = (uint64_t)st.stx_btime.tv_sec * 1000000000 + st.stx_btime.tv_nsec;
+	return (born_ns + st.stx_ino) & INT64_MAX;
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether a directory is on the file system that is meant for it. Blocks; one thread. */
+/* Whether a directory is on the file system that is meant for it. Blocks; any thread. */
 #ifndef TARGET_REPOSITORY_MOUNTS_H
 #define TARGET_REPOSITORY_MOUNTS_H
 
 #include <limits.h>
+#include <stdint.h>
 
 enum mount_verdict {
 	MOUNT_OK,
@@ -16,5 +17,9 @@ enum mount_verdict {
 
 /* dir is absolute, and need not exist. With MOUNT_MISSING, `point` gets the mount point. */
 enum mount_verdict mount_check(const char *dir, char point[PATH_MAX]);
+/* The mount point of the working directory, with a final slash; "" if it is not known. */
+void mount_point_here(char point[PATH_MAX]);
+/* Tells the working directory from one at the same path on another disk; 0 after an error. */
+uint64_t mount_medium_here(void);
 
 #endif

@@ -166,13 +166,14 @@ static int heal_all(struct scrub *s, json_t *unhealed)
 static json_t *load_record(const struct versions *v, const char *path)
 {
 	json_t *record = NULL;
+	const int err = state_json_load(path, KEY, FORMAT, &record);
+	const json_t *oldest = err == -ENOENT ? json_array_get(v->list, 0) : NULL;
 
-	if (!state_json_load(path, KEY, FORMAT, &record) &&
-	    json_is_array(json_object_get(record, "unhealed")))
+	if (!err && json_is_array(json_object_get(record, "unhealed")))
 		return record;
 	json_decref(record);
 	return json_pack("{s:i, s:I, s:[]}", KEY, FORMAT, "time",
-			 (json_int_t)json_get_int(json_array_get(v->list, 0), "time"), "unhealed");
+			 (json_int_t)json_get_int(oldest, "time"), "unhealed");
 }
 
 int scrub_versions(struct versions *v, json_t *answer)

@@ -11,7 +11,7 @@
  *	position	in the cycle, in seconds
  *	unhealed	the versions that have stayed damaged although the newest one was good
  *
- * Without a readable file, the cycle begins at the oldest version.
+ * Without the file, the cycle begins at the oldest version. If it cannot be read, all is due.
  */
 #ifndef TARGET_REPOSITORY_SCRUB_H
 #define TARGET_REPOSITORY_SCRUB_H

@@ -12,6 +12,8 @@
 #include "target/config/config_check.h"
 #include "target/config/config_schema.h"
 #include "target/config/config_text.h"
+#include "target/recovery/copy.h"
+#include "target/repository/configs.h"
 #include "target/repository/incoming.h"
 #include "target/repository/mounts.h"
 #include "target/repository/scrub.h"
@@ -19,7 +21,7 @@
 
 enum { POSTPONED_MAX = 12 }; /* expired versions that may stay without a warning */
 
-/* A LUN stays locked from "begin" on, so that all of a job's can be committed together. */
+/* A LUN stays locked from "begin" on: older daemons commit all of a job's together. */
 struct writer {
 	struct versions versions;
 	json_t *finished; /* the answer to "finish"; NULL before that, and after the commit */
@@ -107,6 +109,7 @@ static int enter_directory(struct server *s, const char *dir)
 	if (err)
 		return refuse(s, err, "refused", "the user with ID %u cannot %s this directory: %s",
 			      getuid(), write ? "write to" : "read", strerror(-err));
+	json_put_bool(s->answer, "configs", true);
 	s->greeted = true;
 	return 0;
 }
@@ -128,7 +131,12 @@ static int op_luns(struct server *s)
 {
 	json_t *names;
 	const int err = directory_names(".", "", &names);
+	char point[PATH_MAX];
 
+	mount_point_here(point);
+	json_put_string(s->answer, "mount", point);
+	json_put_int(s->answer, "medium", mount_medium_here());
+	json_put_int(s->answer, "min_age", s->min_age_s);
 	for (size_t i = json_array_size(names); i--;) {
 		const char *name = json_string_value(json_array_get(names, i));
 		struct stat st;
@@ -184,6 +192,20 @@ static int op_scrub(struct server *s)
 	return versions_find(s->versions, "") ? scrub_versions(s->versions, s->answer) : -ENODATA;
 }
 
+static int retire_newest(struct server *s, const char *name)
+{
+	const int err = versions_retire(s->versions);
+	char age[32];
+
+	if (err)
+		return err;
+	return refuse(s, -EPERM, "refused",
+		      "this key cannot delete the newest version %s@%s until %s after the first "
+		      "request (--min-age in authorized_keys there); repeat the command then",
+		      text_arg(s, "lun"), name,
+		      schema_seconds_text(s->min_age_s, age, sizeof(age)));
+}
+
 /* Adds the requested versions that are old enough to `names`. Retention asks again for the rest. */
 static int choose_expired(struct server *s, json_t *names)
 {
@@ -198,6 +220,8 @@ static int choose_expired(struct server *s, json_t *names)
 			continue;
 		if (!s->min_age_s || versions_superseded_for(s->versions, i) >= s->min_age_s)
 			json_array_append_new(names, json_string(name));
+		else if (flag_arg(s, "force") && version == json_last(s->versions->list))
+			return retire_newest(s, name);
 		else if (flag_arg(s, "force"))
 			return refuse(s, -EPERM, "refused",
 				      "this key cannot delete %s@%s until the next version is %s "
@@ -262,6 +286,41 @@ static int op_read(struct server *s)
 	return err;
 }
 
+/* ---- configuration copies -------------------------------------------------------------------- */
+
+static int op_config_add(struct server *s)
+{
+	const int err = configs_add(json_object_get(s->request, "copy"), s->min_age_s);
+
+	if (err == -EMLINK)
+		return refuse(
+			s, err, "refused",
+			"it has %d configuration copies; delete old files " RECOVERY_COPY_PREFIX
+			"-* there, or lower the key's --min-age",
+			CONFIGS_MAX);
+	json_put_bool(s->answer, "superseded", err == -ESTALE);
+	json_put_bool(s->answer, "exposed", err == -ENOKEY);
+	return err == -ESTALE || err == -ENOKEY ? 0 : err;
+}
+
+static int op_config_list(struct server *s)
+{
+	json_t *entries;
+	const int err = recovery_copy_list(".", &entries);
+
+	json_object_set_new(s->answer, "copies", entries);
+	return err;
+}
+
+static int op_config_read(struct server *s)
+{
+	json_t *copy;
+	const int err = recovery_copy_load(".", text_arg(s, "file"), &copy);
+
+	json_object_set_new(s->answer, "copy", copy);
+	return err;
+}
+
 /* ---- requests -------------------------------------------------------------------------------- */
 
 static const struct op {
@@ -272,6 +331,9 @@ static const struct op {
 } ops[] = {
 	{ "hello", op_hello },
 	{ "luns", op_luns },
+	{ "config_add", op_config_add },
+	{ "config_list", op_config_list },
+	{ "config_read", op_config_read },
 	{ "list", op_list, true, VERSIONS_LIST },
 	{ "begin", op_begin, true, VERSIONS_ADD },
 	{ "finish", op_finish, true, VERSIONS_LIST },
@@ -303,6 +365,7 @@ static int run_for_lun(struct server *s, const struct op *op)
 	if (!s->writer || access == VERSIONS_ADD)
 		err = versions_open(s->versions, lun, text_arg(s, "uuid"), access, &s->link);
 	err = err ?: op->run(s);
+	json_put_int(s->answer, "medium", mount_medium_here());
 	json_object_set(s->answer, "versions", s->versions->list);
 	if (s->versions == &own)
 		versions_close(&own);

@@ -8,7 +8,8 @@
  *
  *	hello	"protocol", "directory"; "write": it must be writable, and is created. Answers with
  *		"not_mounted" (MOUNT_DOUBTFUL of mounts.h)
- *	luns	answers with "luns", the names of its directories
+ *	luns	answers with "luns", the names of its directories. Since 0.5.0 it has gained
+ *		"min_age", "mount" and "medium" (mounts.h); all answers about a LUN have the last
  *	list	"write": as the next writer will find it. Since 0.4.0 the answer has gained
  *		"scrubs": true, and "changes_suffice" (incoming_needs_only_changes())
  *	begin	"size"; "previous", the newest version or "". Blocks follow (incoming.h)
@@ -19,6 +20,13 @@
  *	verify	"version", or none for all
  *	read	"version", "salvage". All its blocks follow the answer, which has "uncertain" if
  *		its tables are damaged
+ *
+ * If the answer to "hello" has "configs", as it does after 0.5.0, there are also these (configs.h):
+ *
+ *	config_add	"copy". It was not stored if the answer has "superseded" (there is a newer
+ *			one) or "exposed" (the file system cannot protect its secrets)
+ *	config_list	answers with "copies", as from recovery_copy_list()
+ *	config_read	"file". Answers with "copy"
  */
 #ifndef TARGET_REPOSITORY_SERVE_H
 #define TARGET_REPOSITORY_SERVE_H
@@ -30,6 +38,7 @@
  * working directory. Returns 0 or -errno; the peer has been told why.
  *
  * min_age_s: if not 0, no request deletes a version until it has had a successor for so long.
+ * For the newest version, a refused deletion counts as that (versions_retire()).
  */
 int repository_serve(const char *root, uint64_t min_age_s);
 

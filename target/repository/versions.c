@@ -8,6 +8,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -17,6 +18,8 @@
 #include "target/base/min.h"
 #include "target/config/config_read.h"
 #include "target/state/state_file.h"
+
+#define RETIRED "retired"
 
 enum {
 	FORMAT = 1,
@@ -173,15 +176,33 @@ bool version_is_damaged(const json_t *version)
 	return *json_get_text(version, "damaged");
 }
 
+const json_t *version_newest_good(const json_t *versions)
+{
+	for (size_t i = json_array_size(versions); i--;)
+		if (!version_is_damaged(json_array_get(versions, i)))
+			return json_array_get(versions, i);
+	return NULL;
+}
+
 static uint64_t age_at(const struct versions *v, size_t at)
 {
 	const char *name = json_get_text(json_array_get(v->list, at), "name");
 	const time_t now = time(NULL);
 	struct stat st;
 
-	if (!*name || stat(PATH_OF(v, name, ".json"), &st) || st.st_mtime > now)
+	if (stat(PATH_OF(v, name, *name ? ".json" : RETIRED), &st) || !S_ISREG(st.st_mode) ||
+	    st.st_mtime > now)
 		return 0;
 	return (uint64_t)(now - st.st_mtime);
+}
+
+int versions_retire(const struct versions *v)
+{
+	const int found = has_file(v, RETIRED, "");
+
+	if (found)
+		return found < 0 ? found : 0;
+	return state_replace_durably(PATH_OF(v, RETIRED, ""), "", 0);
 }
 
 /* Its own age counts, too, because a damaged manifest is listed first. */
@@ -218,7 +239,7 @@ int versions_commit(struct versions *v, json_t *manifest)
 	else
 		err = state_replace_durably(PATH_OF(v, name, ".pending"), text, strlen(text));
 	free(text);
-	err = err ?: versions_unlink(v, name, ".expired");
+	err = err ?: versions_unlink(v, name, ".expired") ?: versions_unlink(v, RETIRED, "");
 	err = err ?: versions_rename(v, VERSION_INCOMING, ".qcow2", name, ".qcow2");
 	return err ?: complete_commit(v, name) ?: load_list(v);
 }
@@ -296,13 +317,16 @@ static int rename_directory(struct versions *v, const char *lun)
 	return err;
 }
 
-/* Sets v->path to the directory that the LU had under an earlier name, but not to a moved one. */
-static bool find_renamed(struct versions *v, const char *uuid)
+/*
+ * Sets v->path to the directory that the LU had under an earlier name, but not to a moved one.
+ * Returns 1, 0 or -errno. One that cannot be read stays as it is, and must not stop other LUNs.
+ */
+static int find_renamed(struct versions *v, const char *uuid)
 {
 	bool found = false;
 	json_t *names;
+	const int err = directory_names(".", "", &names);
 
-	directory_names(".", "", &names);
 	for (size_t i = 0; *uuid && !found && i < json_array_size(names); i++) {
 		snprintf(v->path, sizeof(v->path), "%s",
 			 json_string_value(json_array_get(names, i)));
@@ -311,7 +335,7 @@ static bool find_renamed(struct versions *v, const char *uuid)
 	}
 	json_decref(names);
 	json_array_clear(v->list);
-	return found;
+	return err ?: found;
 }
 
 int versions_open(struct versions *v, const char *lun, const char *uuid,
@@ -319,11 +343,12 @@ int versions_open(struct versions *v, const char *lun, const char *uuid,
 {
 	struct stat st;
 	const bool missing = stat(lun, &st) && errno == ENOENT;
-	bool renamed;
-	int err = 0;
+	int renamed, err = 0;
 
 	*v = (struct versions){ .dir = -1, .lock = -1, .link = link, .list = json_array() };
-	renamed = missing && find_renamed(v, uuid);
+	renamed = missing ? find_renamed(v, uuid) : 0;
+	if (renamed < 0)
+		return renamed;
 	if (missing && access == VERSIONS_ADD)
 		err = renamed ? rename_directory(v, lun) : mkdir(lun, 0700) ? -errno : 0;
 	else if (missing && !renamed)
@@ -394,6 +419,22 @@ void versions_find_broken_chains(struct versions *v)
 	json_decref(backing);
 }
 
+/* A rehearsal reads as root, and must leave no file that the destination's user cannot read. */
+static void write_as_owner(const struct versions *v, const char *path, const char *text)
+{
+	struct stat st;
+	const bool foreign = !geteuid() && !fstat(v->dir, &st) && st.st_uid;
+	int err = -EPERM;
+
+	if (foreign) {
+		(void)setfsuid(st.st_uid);
+		err = state_replace_durably(path, text, strlen(text));
+		(void)setfsuid(0);
+	}
+	if (err == -EPERM || err == -EACCES)
+		state_replace_durably(path, text, strlen(text));
+}
+
 /* The record is left out on a medium that is read-only. damage NULL: it is good. */
 static void record_damage(const struct versions *v, json_t *version, const char *damage)
 {
@@ -403,7 +444,7 @@ static void record_damage(const struct versions *v, json_t *version, const char 
 	json_put_string(version, "damaged", damage);
 	snprintf(line, sizeof(line), "%s\n", damage ?: "");
 	if (damage)
-		state_replace_durably(PATH_OF(v, name, ".damaged"), line, strlen(line));
+		write_as_owner(v, PATH_OF(v, name, ".damaged"), line);
 	else
 		versions_unlink(v, name, ".damaged");
 }

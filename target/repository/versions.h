@@ -9,6 +9,7 @@
  *	VERSION.expired	the manifest of a deleted version, until its file is merged or removed
  *	VERSION.damaged	the result of a check that has found damage, as a line of text
  *	incoming.qcow2	the next version, as far as it was received
+ *	retired		empty. Its mtime is when the deletion of the newest version was requested
  *	scrub		how far the versions are verified (scrub.h)
  *	lock		byte 0 is locked by a writer; byte 1 by readers, or by a merge
  *
@@ -54,6 +55,7 @@ struct versions {
 
 bool version_name_is_valid(const char *name);
 bool version_is_damaged(const json_t *version);
+const json_t *version_newest_good(const json_t *versions); /* borrowed; or NULL */
 /* Whether the file and the check of all its tables are those of this manifest. */
 bool version_matches(const json_t *version, const struct qcow2 *q, const struct layer_check *c);
 /* *names gets a new, sorted array: the versions with a file of this suffix; with "" all entries. */
@@ -70,6 +72,11 @@ void versions_close(struct versions *v);
 json_t *versions_find(const struct versions *v, const char *name);
 /* Seconds by this machine's clock since the version at this index got a successor; or 0. */
 uint64_t versions_superseded_for(const struct versions *v, size_t at);
+/*
+ * Until the next commit, the newest version counts as superseded since the first call. A client
+ * gains nothing that an empty successor would not give it.
+ */
+int versions_retire(const struct versions *v);
 /* Makes the finished incoming file a version. */
 int versions_commit(struct versions *v, json_t *manifest);
 /*

@@ -26,6 +26,7 @@
 #include "target/log/log.h"
 #include "target/snapshot/local.h"
 #include "target/state/state_file.h"
+#include "target/state/state_io.h"
 
 enum {
 	BOOKMARKS_MAX = 8,
@@ -88,18 +89,18 @@ static bool pointer_path(const struct snapshot_set *s, char out[PATH_MAX])
 	return s->l->path && !s->l->snapshots.dir;
 }
 
-/* False: none is recorded. */
-static bool recorded_dir(const struct snapshot_set *s, char dir[CATALOG_DIR_MAX])
+/* A lookup (state_file.h). A damaged file names no directory. */
+static int recorded_dir(const struct snapshot_set *s, char dir[CATALOG_DIR_MAX])
 {
 	char path[PATH_MAX], text[POINTER_HEAD + CATALOG_DIR_MAX];
 	const ssize_t len = pointer_path(s, path) ? state_read(path, text, sizeof(text)) : 0;
 
 	if (len <= POINTER_HEAD + 1 || memcmp(text, pointer_head, POINTER_HEAD) != 0 ||
 	    text[len - 1] != '\n')
-		return false;
+		return len < 0 ? (int)len : -ENOENT;
 	text[len - 1] = '\0';
 	memcpy(dir, text + POINTER_HEAD, (size_t)len - POINTER_HEAD);
-	return true;
+	return 0;
 }
 
 static void record_dir(const struct snapshot_set *s)
@@ -108,7 +109,7 @@ static void record_dir(const struct snapshot_set *s)
 	const char *dir = catalog_of(s)->dir;
 	int err;
 
-	if (!pointer_path(s, path) || (recorded_dir(s, text) && !strcmp(text, dir)))
+	if (!pointer_path(s, path) || (!recorded_dir(s, text) && !strcmp(text, dir)))
 		return;
 	snprintf(text, sizeof(text), "%s%s\n", pointer_head, dir);
 	err = state_replace_durably(path, text, strlen(text));
@@ -122,30 +123,37 @@ static void record_dir(const struct snapshot_set *s)
 bool catalog_has_moved(const struct snapshot_set *s)
 {
 	char was[CATALOG_DIR_MAX], now[CATALOG_DIR_MAX];
+	const int err = recorded_dir(s, was);
 
-	return recorded_dir(s, was) && configured_dir(s, now) && strcmp(was, now) != 0;
+	return err ? err != -ENOENT : configured_dir(s, now) && strcmp(was, now) != 0;
 }
 
 /* Returns 1 if dir has a record of this LU, 0 if not, or -errno. */
-static int has_records(const struct snapshot_set *s, const char *dir)
+static int has_records(const struct snapshot_set *s, const char *dir, struct snapshot_error *e)
 {
 	DIR *list = opendir(dir);
 	const struct dirent *d;
 	char path[PATH_MAX];
 	struct record r;
-	bool found = false;
+	int found = 0, unlisted = 0;
 
 	if (!list)
-		return errno == ENOENT || errno == ENOTDIR ? 0 : -errno;
-	while (!found && (d = readdir(list))) {
+		return errno == ENOENT || errno == ENOTDIR
+			       ? 0
+			       : snapshot_io_error(e, -errno, "read", dir);
+	while (!found && (d = state_dir_next(list, &unlisted))) {
 		const char *suffix = strrchr(d->d_name, '.') ?: "";
+		int err;
 
+		if (strcmp(suffix, ".record") != 0 && strcmp(suffix, ".pending") != 0)
+			continue;
 		snprintf(path, sizeof(path), "%s/%s", dir, d->d_name);
-		found = (!strcmp(suffix, ".record") || !strcmp(suffix, ".pending")) &&
-			!record_read(path, &r, NULL) && !memcmp(r.uuid, s->uuid, sizeof(s->uuid));
+		err = record_read(path, &r, NULL);
+		found = record_is_unread(err) ? snapshot_io_error(e, err, "read", path)
+					      : !err && !memcmp(r.uuid, s->uuid, sizeof(s->uuid));
 	}
 	closedir(list);
-	return found;
+	return unlisted ? snapshot_io_error(e, unlisted, "read", dir) : found;
 }
 
 /*
@@ -154,17 +162,21 @@ static int has_records(const struct snapshot_set *s, const char *dir)
  */
 static int find_dir(struct snapshot_set *s, struct snapshot_error *e)
 {
-	char was[CATALOG_DIR_MAX], now[CATALOG_DIR_MAX];
+	char was[CATALOG_DIR_MAX], now[CATALOG_DIR_MAX], pointer[PATH_MAX];
+	const int err = recorded_dir(s, was);
 	int stays = 0;
 
 	if (!configured_dir(s, now))
 		return snapshot_fail(e, -ENAMETOOLONG, "refused", "set snapshots.dir",
 				     "the directory for the snapshots of %s has more than %d bytes",
 				     s->l->name, CATALOG_DIR_MAX - 1);
-	if (recorded_dir(s, was) && strcmp(was, now) != 0 && has_records(s, now) <= 0)
-		stays = has_records(s, was);
+	if (err && err != -ENOENT && pointer_path(s, pointer))
+		return snapshot_io_error(e, err, "read", pointer);
+	/* While the recorded directory has snapshots, the other one need not be readable. */
+	if (!err && strcmp(was, now) != 0 && has_records(s, now, e) <= 0)
+		stays = has_records(s, was, e);
 	if (stays < 0)
-		return snapshot_io_error(e, stays, "read", was);
+		return stays;
 	if (stays)
 		log_info("event=snapshot_directory lun=%s dir=%s expected=%s msg=\"its snapshots "
 			 "stay beside its former path. They can be moved while it is offline\"",
@@ -267,7 +279,10 @@ int catalog_begin(struct snapshot_set *s, const struct entry *n, bool dry_run,
 
 	for (size_t i = 0; i < sizeof(suffixes) / sizeof(suffixes[0]); i++) {
 		catalog_path(c, n->name, suffixes[i], path);
-		if (!access(path, F_OK))
+		err = state_lookup(path);
+		if (err && err != -ENOENT && err != -ENOTDIR)
+			return snapshot_io_error(e, err, "write", path);
+		if (!err)
 			return snapshot_fail(e, -EEXIST, "refused",
 					     "choose another name, or remove the file",
 					     "%s exists, but belongs to no snapshot of LUN %s",
@@ -299,8 +314,8 @@ int catalog_commit(struct catalog *c, const struct entry *n, struct snapshot_err
 	catalog_path(c, n->name, ".img", path);
 	if (n->r.method == SNAPSHOT_REFLINK || n->r.method == SNAPSHOT_COPY)
 		err = rename_file(c, n->name, ".part", path);
-	if (err == -ENOENT && !access(path, F_OK)) /* it was renamed before a crash */
-		err = 0;
+	if (err == -ENOENT) /* it may have been renamed before a crash */
+		err = state_lookup(path);
 	if (!err) {
 		entry_path(c, n, path);
 		err = rename_file(c, n->name, ".pending", path);
@@ -497,13 +512,13 @@ static int read_entry(struct snapshot_set *s, const char *suffix, struct entry *
 		return 1;
 	if (err == -ENOENT)
 		return 0;
-	/* These may pass, and the catalog is loaded only once. */
-	if (err == -EMFILE || err == -ENFILE || err == -ENOMEM || err == -EIO)
+	/* The error may pass, and the catalog is loaded only once. */
+	if (record_is_unread(err))
 		return snapshot_io_error(e, err, "read", path);
 	if (err == -EPROTONOSUPPORT)
 		why = "was written by a later version";
 	else if (err)
-		why = err == -EBADMSG ? "is damaged" : "cannot be read";
+		why = "is damaged";
 	log_warn("event=snapshot_ignored lun=%s file=%s msg=\"the record %s; its files are left as "
 		 "they are\"",
 		 s->l->name, LOG_Q(path), why);
@@ -614,12 +629,12 @@ static int load_dir(struct snapshot_set *s, DIR *dir, struct snapshot_error *e)
 {
 	struct catalog *c = catalog_of(s);
 	const struct dirent *d;
-	int err = 0;
+	int err = 0, unlisted = 0;
 
-	for (errno = 0; !err && (d = readdir(dir)); errno = 0)
+	while (!err && (d = state_dir_next(dir, &unlisted)))
 		err = load_file(s, d->d_name, e);
-	if (!err && errno)
-		err = snapshot_io_error(e, -errno, "read", c->dir);
+	if (unlisted)
+		err = snapshot_io_error(e, unlisted, "read", c->dir);
 	if (err) {
 		c->n = 0;
 		return err;

@@ -27,6 +27,7 @@
 #include "target/state/device_id.h"
 #include "target/state/saved.h"
 #include "target/state/state_file.h"
+#include "target/state/state_io.h"
 
 typedef unsigned long long ull;
 
@@ -65,10 +66,18 @@ static void add_loop_file(dev_t dev, char out[SNAPSHOT_FINGERPRINT_MAX])
 	char file[PATH_MAX];
 	struct stat st;
 
-	if (len &&
-	    (device_attribute(dev, "loop/backing_file", file, sizeof(file)) ||
-	     device_attribute(dev, "../loop/backing_file", file, sizeof(file))) &&
-	    !stat(file, &st) && S_ISREG(st.st_mode))
+	if (!len || (!device_attribute(dev, "loop/backing_file", file, sizeof(file)) &&
+		     !device_attribute(dev, "../loop/backing_file", file, sizeof(file))))
+		return;
+	if (stat(file, &st)) {
+		/* A file that stays hidden from the daemon is like the disks below any device. */
+		if (errno == ENOENT || errno == EACCES)
+			snprintf(out + len, SNAPSHOT_FINGERPRINT_MAX - len, "%shidden", loop_part);
+		else
+			out[0] = '\0';
+		return;
+	}
+	if (S_ISREG(st.st_mode))
 		snprintf(out + len, SNAPSHOT_FINGERPRINT_MAX - len, "%s%lld.%09ld", loop_part,
 			 (long long)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
 }
@@ -155,12 +164,12 @@ static void stored_path(const struct snapshot_set *s, char out[PATH_MAX])
 	snprintf(out, PATH_MAX, "%s/%s", s->state_dir, name);
 }
 
-bool chain_is_stored(const struct snapshot_set *s)
+bool chain_may_be_stored(const struct snapshot_set *s)
 {
 	char path[PATH_MAX];
 
 	stored_path(s, path);
-	return !access(path, F_OK);
+	return state_lookup(path) != -ENOENT;
 }
 
 static int store(const struct snapshot_set *s, struct record *r, const struct change_map *map,
@@ -193,7 +202,7 @@ int chain_break_stored(struct snapshot_set *s, enum chain_break why, struct snap
 {
 	struct record r = { .began = why };
 
-	if (chain_is_stored(s))
+	if (chain_may_be_stored(s))
 		log_broken(s, why);
 	return store(s, &r, NULL, e);
 }
@@ -321,7 +330,7 @@ void chain_open(struct snapshot_set *s)
 
 	chain_of(s)->modified = s->before.st_mtim;
 	/* A stored one is newer: the LUN was rolled back, or served by another daemon. */
-	if (i && !chain_is_stored(s))
+	if (i && !chain_may_be_stored(s))
 		resume_inherited(s, &i->state);
 	else
 		resume_stored(s);
@@ -420,7 +429,7 @@ static void store_at_close(struct snapshot_set *s, bool flushed)
 		if (c->held)
 			change_map_merge(c->live, c->held);
 		r.size = c->live->size;
-		if (s->fingerprint[0] == 'f')
+		if (store_stat(s, &st) && S_ISREG(st.st_mode))
 			wait_for_mark(s);
 		if (store_stat(s, &st))
 			fingerprint(s->l, &st, r.text);

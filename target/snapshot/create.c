@@ -44,6 +44,14 @@ static void show(struct part *p, bool shown)
 	pthread_mutex_unlock(&s->lock);
 }
 
+/* Returns err, which is the result of a step of this member. */
+static int blame(const struct snapshot_member *m, int err, struct snapshot_error *e)
+{
+	if (err)
+		e->culprit = m->index + 1;
+	return err;
+}
+
 /* ---- prepare --------------------------------------------------------------------------------- */
 
 int snapshot_check_new(struct snapshot_set *s, const char *name, struct snapshot_error *e)
@@ -89,12 +97,12 @@ int snapshot_present_name(struct snapshot_set *s, char name[SNAPSHOT_NAME_MAX + 
 static int prepare(struct creation *c, struct snapshot_error *e)
 {
 	for (struct part *p = c->parts; p < c->parts + c->n; p++) {
-		int err = snapshot_check_new(p->m.set, p->m.info.name, e);
+		int err = blame(&p->m, snapshot_check_new(p->m.set, p->m.info.name, e), e);
 
 		if (err)
 			return err;
 		p->prepared = true;
-		err = p->m.set->provider->prepare(&p->m, e);
+		err = blame(&p->m, p->m.set->provider->prepare(&p->m, e), e);
 		if (err)
 			return err;
 		show(p, !c->job->rq.dry_run);
@@ -145,6 +153,7 @@ static int run_before(struct creation *c, struct snapshot_error *e)
 		c->frozen++;
 		err = snapshot_run(m->config, "before", m->config->snapshots.before, m->info.name,
 				   &c->job->cancel, e);
+		blame(m, err, e);
 	}
 	return err;
 }
@@ -164,12 +173,14 @@ static int drain(const struct creation *c, struct quiesce *q, struct snapshot_er
 {
 	quiesce_wait(q, DRAIN_MS);
 	for (unsigned i = 0; i < c->n; i++)
-		if (!quiesce_drained(q, i))
-			return snapshot_fail(e, -ETIMEDOUT, "failed",
-					     "check the latency of its backing store",
-					     "writes of LUN %s did not end within %d ms, so no "
-					     "snapshot was taken",
-					     c->parts[i].m.config->name, DRAIN_MS);
+		if (!quiesce_drained(q, i)) {
+			snapshot_fail(e, -ETIMEDOUT, "failed",
+				      "check the latency of its backing store",
+				      "writes of LUN %s did not end within %d ms, so no "
+				      "snapshot was taken",
+				      c->parts[i].m.config->name, DRAIN_MS);
+			return blame(&c->parts[i].m, -ETIMEDOUT, e);
+		}
 	return 0;
 }
 
@@ -184,7 +195,7 @@ static int capture_all(struct creation *c, struct snapshot_error *e)
 		struct snapshot_member *m = &c->parts[begun].m;
 
 		m->info.time = time;
-		err = m->set->provider->instant(m, e);
+		err = blame(m, m->set->provider->instant(m, e), e);
 		begun += !err;
 	}
 	for (unsigned i = 0; i < begun; i++) {
@@ -192,7 +203,7 @@ static int capture_all(struct creation *c, struct snapshot_error *e)
 		const struct snapshot_provider *p = m->set->provider;
 		const int r = p->instant_wait ? p->instant_wait(m, err ? &later : e) : 0;
 
-		err = err ? err : r;
+		err = err ? err : blame(m, r, e);
 	}
 	return err;
 }
@@ -263,7 +274,7 @@ static int copy(struct creation *c, struct snapshot_error *e)
 		if (c->job->cancel)
 			return snapshot_cancelled(e);
 		if (err && err != -EINPROGRESS)
-			return err;
+			return blame(&p->m, err, e);
 		p->copied = !err;
 		left -= p->copied;
 		advance(c);
@@ -277,12 +288,12 @@ static int commit(struct creation *c, struct snapshot_error *e)
 
 	for (struct part *p = c->parts; !err && p < c->parts + c->n; p++)
 		if (p->m.set->provider->sync)
-			err = p->m.set->provider->sync(&p->m, e);
+			err = blame(&p->m, p->m.set->provider->sync(&p->m, e), e);
 	if (!err && c->job->group && !MUTATION(MUT_NO_GROUP_COMMIT))
 		err = snapshot_group_commit(c->job, e);
 	for (struct part *p = c->parts; !err && p < c->parts + c->n; p++)
 		if (p->m.set->provider->commit)
-			err = p->m.set->provider->commit(&p->m, e);
+			err = blame(&p->m, p->m.set->provider->commit(&p->m, e), e);
 	if (c->job->group)
 		snapshot_group_remove(c->job->rq.sets[0]->state_dir, c->job->group);
 	return err;

@@ -107,6 +107,8 @@ void snapshot_job_report(struct snapshot_job *j, const struct snapshot_error *e)
 	if (j->reported || rq->dry_run || j->withdrawn || rq->task ||
 	    (wrong && !(rq->scheduled && rq->op == SNAPSHOT_CREATE)))
 		return;
+	if (e->culprit && snapshot_is_for_backup(rq->name))
+		return; /* the backup reports that LUN, and goes on with the others */
 	j->reported = true;
 	snprintf(text, sizeof(text), "%s %s: %s", ops[rq->op], rq->name, e->text);
 	for (unsigned i = 0; i < rq->nsets; i++) {
@@ -185,7 +187,7 @@ static int check_request(const struct snapshot_request *rq, struct snapshot_erro
 static int check_set(const struct snapshot_request *rq, const struct snapshot_set *s,
 		     struct snapshot_error *e)
 {
-	if ((rq->op == SNAPSHOT_CREATE || rq->op == SNAPSHOT_TASK) && !s->l->online)
+	if (rq->op == SNAPSHOT_CREATE && !s->l->online)
 		return snapshot_fail(e, -ESHUTDOWN, "refused", NULL, "LUN %s is offline",
 				     s->l->name);
 	if (rq->op == SNAPSHOT_ROLLBACK && s->l->online)
@@ -200,6 +202,12 @@ static int check_set(const struct snapshot_request *rq, const struct snapshot_se
 				     "%s of LUN %s is in progress",
 				     s->l->online ? "another snapshot" : "a rollback", s->l->name);
 	return 0;
+}
+
+/* A task uses its sets through other jobs and readers, so they can be deleted in between. */
+static unsigned sets_to_claim(const struct snapshot_request *rq)
+{
+	return rq->op == SNAPSHOT_TASK ? 0 : rq->nsets;
 }
 
 static int claim(struct snapshot_job *j, unsigned index, struct snapshot_error *e)
@@ -246,10 +254,11 @@ static int admit(struct snapshot_job *j, struct snapshot_error *e)
 		return snapshot_fail(e, -EAGAIN, "refused", "wait until one has ended",
 				     "%d snapshot jobs are running, which is the limit",
 				     SNAPSHOT_JOBS_MAX);
-	for (unsigned i = 0; i < j->rq.nsets; i++) {
+	for (unsigned i = 0; i < sets_to_claim(&j->rq); i++) {
 		const int err = claim(j, i, e);
 
 		if (err) {
+			e->culprit = i + 1;
 			unclaim(j, i);
 			return err;
 		}
@@ -325,8 +334,9 @@ static int perform(struct snapshot_job *j, struct snapshot_error *e)
 }
 
 /* e: NULL if it has succeeded. Routine snapshots would push all else out of the history. */
-static void report_end(const struct snapshot_request *rq, const struct snapshot_error *e)
+static void report_end(const struct snapshot_job *j, const struct snapshot_error *e)
 {
+	const struct snapshot_request *rq = &j->rq;
 	const bool routine = !rq->task && rq->op != SNAPSHOT_ROLLBACK && rq->op != SNAPSHOT_CLONE;
 	char kind[64];
 
@@ -334,16 +344,18 @@ static void report_end(const struct snapshot_request *rq, const struct snapshot_
 		return;
 	snprintf(kind, sizeof(kind), "%s%s", rq->task ? "" : "snapshot ",
 		 rq->task ? rq->task->kind : ops[rq->op]);
-	event_report(EVENT("job", kind, rq->sets[0]->l->name), "%s of %s%s has %s%s", kind,
-		     rq->sets[0]->l->name, rq->nsets > 1 ? " and other LUNs" : "",
-		     e ? "failed: " : "succeeded", e ? e->text : "");
+	event_report(EVENT("job", kind, rq->sets[0]->l->name, .level = e ? "warning" : NULL,
+			   .started = j->job.started),
+		     "%s of %s%s has %s%s", kind, rq->sets[0]->l->name,
+		     rq->nsets > 1 ? " and other LUNs" : "", e ? "failed: " : "succeeded",
+		     e ? e->text : "");
 }
 
 static int run(struct snapshot_job *j, struct snapshot_error *e)
 {
 	const int err = j->rq.task ? j->rq.task->run(j, e) : perform(j, e);
 
-	report_end(&j->rq, err ? e : NULL);
+	report_end(j, err ? e : NULL);
 	if (err)
 		snapshot_job_report(j, e);
 	for (unsigned i = 0; i < j->rq.nsets; i++)
@@ -370,7 +382,7 @@ static void job_end(struct snapshot_job *j, const struct snapshot_error *e,
 	const struct snapshot_request rq = j->rq;
 
 	pthread_mutex_lock(&lock);
-	unclaim(j, rq.nsets);
+	unclaim(j, sets_to_claim(&rq));
 	j->progress.stage = e ? SNAPSHOT_FAILED : SNAPSHOT_DONE;
 	if (e)
 		j->progress.error = *e;
@@ -436,6 +448,14 @@ int snapshot_job_run(const struct snapshot_request *rq, struct snapshot_progress
 	return err;
 }
 
+static bool can_continue(const struct snapshot_request *rq)
+{
+	for (unsigned i = 0; rq->op == SNAPSHOT_TASK && i < rq->nsets; i++)
+		if (!snapshot_set_is_closed(rq->sets[i]))
+			return true;
+	return false;
+}
+
 void snapshot_jobs_cancel(const struct snapshot_set *s)
 {
 	struct snapshot_job *j;
@@ -443,7 +463,7 @@ void snapshot_jobs_cancel(const struct snapshot_set *s)
 	pthread_mutex_lock(&lock);
 	cds_list_for_each_entry(j, &running, link)
 		for (unsigned i = 0; i < j->rq.nsets; i++)
-			if (j->rq.sets[i] == s)
+			if (j->rq.sets[i] == s && !can_continue(&j->rq))
 				j->cancel = true;
 	pthread_mutex_unlock(&lock);
 }

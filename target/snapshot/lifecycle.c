@@ -12,6 +12,9 @@ enum { POLL_US = 1000 };
 /* NULL: it cannot have snapshots. The write pointers of a zoned disk are not in its data. */
 static const struct snapshot_provider *provider_for(const struct config_lun *l)
 {
+	/* A recovery restores a witness, which gets a new set when it goes online. */
+	if (l->type == LUN_WITNESS && l->path && l->cloning && !l->online)
+		return &snapshot_local_provider;
 	if (l->type == LUN_WITNESS || (l->handler && !strcmp(l->handler, "file_zbc")))
 		return NULL;
 	return l->image ? &snapshot_rbd_provider : &snapshot_local_provider;

@@ -136,7 +136,7 @@ static int local_open(struct snapshot_set *s, struct snapshot_error *e)
 	pthread_mutex_init(&chain_of(s)->lock, NULL);
 	if (s->l->online)
 		chain_open(s);
-	else if (!chain_is_stored(s))
+	else if (!chain_may_be_stored(s))
 		return 0; /* it probably has no snapshots, and its disk may hang */
 	/* Whatever may take long is loaded in the background, or else by the first list. */
 	if (!s->l->online || s->l->snapshots.dir || snapshot_set_has_predecessor(s) ||
@@ -177,13 +177,14 @@ static int remove_file(const struct snapshot_job *j, const char *path, struct sn
 	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	int err = 0;
 
-	if (fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK)
+	if (fd < 0)
+		return errno == ENOENT ? 0 : snapshot_io_error(e, -errno, "open", path);
+	if (flock(fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK)
 		err = snapshot_fail(e, -EBUSY, "refused", "remove the LUN that serves it",
 				    "%s is in use: a LUN or another process has locked it", path);
 	else if (!j->rq.dry_run && unlink(path) && errno != ENOENT)
 		err = snapshot_io_error(e, -errno, "remove", path);
-	if (fd >= 0)
-		close(fd);
+	close(fd);
 	return err;
 }
 

@@ -20,6 +20,7 @@
 
 #include <unistd.h>
 
+#include "target/base/must_use.h"
 #include "target/capture/capture.h"
 #include "target/capture/change_map.h"
 #include "target/snapshot/provider.h"
@@ -69,7 +70,9 @@ int record_write(const char *path, const struct record *r, const struct change_m
  * With `map` it reads that, too. Returns 0; -EBADMSG: damaged; -EPROTONOSUPPORT: of a later
  * version; -ENODATA: it has no map; or another -errno.
  */
-int record_read(const char *path, struct record *r, struct change_map **map);
+MUST_USE int record_read(const char *path, struct record *r, struct change_map **map);
+/* Whether this result of record_read(), without a map, leaves open if there is a valid record. */
+bool record_is_unread(int err);
 
 /* ---- catalog.c ------------------------------------------------------------------------------- */
 
@@ -91,7 +94,7 @@ struct catalog {
 /* Locks the catalog, and loads it if necessary. After an error it is not locked. */
 int catalog_lock(struct snapshot_set *s, struct snapshot_error *e);
 void catalog_unlock(struct snapshot_set *s);
-/* Whether the snapshots were last kept in another directory than the one for the LUN's path. */
+/* Whether the snapshots may be in another directory than the one for the LUN's path. */
 bool catalog_has_moved(const struct snapshot_set *s);
 /* The path of a snapshot's file with a suffix such as ".img". Does not block. */
 void catalog_path(const struct catalog *c, const char *name, const char *suffix,
@@ -149,7 +152,8 @@ struct chain {
 /* Resumes the chain that the last close has stored, and makes the stored one void. */
 void chain_open(struct snapshot_set *s);
 void chain_close(struct snapshot_set *s, bool flushed);
-bool chain_is_stored(const struct snapshot_set *s);
+/* False only if it is certain that there is no stored chain. */
+bool chain_may_be_stored(const struct snapshot_set *s);
 /* Whether the LUN's path, if it has one, leads to the store that is open. The set is entered. */
 bool chain_store_is_at_path(const struct snapshot_set *s);
 /* For an offline LUN whose store is about to change. */

@@ -159,10 +159,14 @@ static int check_space(struct snapshot_member *m, uint64_t *floor, struct snapsh
 	char dir[CATALOG_DIR_MAX], a[16], b[16], c[16];
 	uint64_t avail = 0, total = 0, reserve, bytes = 0;
 	struct stat st;
+	int err;
 
 	*floor = 0;
 	catalog_existing_dir(catalog_of(m->set), dir);
-	if (local_space(dir, &avail, &total) || !total || stat(dir, &st))
+	err = stat(dir, &st) ? -errno : local_space(dir, &avail, &total);
+	if (err && err != -ENOSYS && err != -ENOENT)
+		return snapshot_io_error(e, err, "read the free space of", dir);
+	if (err || !total)
 		return 0;
 	reserve = snapshot_reserve(m->config, total);
 	/* Between the two, the schedule can still make room by deleting. */
@@ -453,6 +457,8 @@ int local_sync(struct snapshot_member *m, struct snapshot_error *e)
 	catalog_path(catalog_of(m->set), d->n.name, ".part", path);
 	if (!stat(path, &st))
 		snprintf(d->n.r.text, sizeof(d->n.r.text), "%lld", (long long)st.st_mtime);
+	else if (errno != ENOENT)
+		return snapshot_io_error(e, -errno, "read", path);
 	d->n.r.method = m->info.method;
 	d->n.r.time = m->info.time;
 	d->n.r.size = m->info.size;

@@ -136,6 +136,8 @@ bool snapshot_set_mark_closed(struct snapshot_set *s);
  */
 bool snapshot_set_enter(struct snapshot_set *s);
 void snapshot_set_leave(struct snapshot_set *s);
+/* Also true while its LU is being closed. Does not block. */
+bool snapshot_set_is_closed(struct snapshot_set *s);
 
 /*
  * Whether the set of an earlier LU with the same UUID may still change its files.
@@ -228,7 +230,7 @@ void snapshot_job_warn(struct snapshot_job *j, const char *text);
 /* Runs a job on the calling thread, for the simulation. Returns 0 or -errno (out->error). */
 int snapshot_job_run(const struct snapshot_request *rq, struct snapshot_progress *out);
 
-/* Sets `cancel` of the jobs that use s. Does not block. */
+/* Sets `cancel` of the jobs that use s; of a SNAPSHOT_TASK with its last set. Does not block. */
 void snapshot_jobs_cancel(const struct snapshot_set *s);
 /* While `refuse` is set, no job starts. These four do not block. */
 void snapshot_jobs_refuse(bool refuse);

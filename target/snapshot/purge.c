@@ -66,7 +66,7 @@ static int purge_file(const char *dir, const char *file, const uint8_t uuid[16])
 	(void)snprintf(record, sizeof(record), "%s/%s", dir, file);
 	err = record_read(record, &r, NULL);
 	if (err)
-		return err == -ENOENT || err == -EBADMSG || err == -EPROTONOSUPPORT ? 0 : err;
+		return record_is_unread(err) ? err : 0;
 	if (memcmp(r.uuid, uuid, sizeof(r.uuid)) != 0)
 		return 0;
 	for (size_t i = 0; i < sizeof(data) / sizeof(data[0]); i++) {
@@ -86,9 +86,8 @@ int snapshot_purge(const char *dir, const uint8_t uuid[16])
 
 	if (!list)
 		return errno == ENOENT ? 0 : -errno;
-	for (errno = 0; !err && (d = readdir(list)); errno = 0)
+	while (!err && (d = state_dir_next(list, &err)))
 		err = purge_file(dir, d->d_name, uuid);
-	err = err ?: -errno;
 	closedir(list);
 	/* The directory stays if it has other files. */
 	return err || rmdir(dir) ? err : state_sync_dir(dir);

@@ -122,11 +122,10 @@ static int remove_selected(struct snapshot_job *j, const struct rbd_view *v,
 				     "remove or flatten any clones, and run 'rbd snap unprotect'",
 				     "snapshot %s@%s is protected", s->l->name, snap->name);
 	if (*why)
-		return snapshot_fail(
-			e, err, "refused",
-			"remove its clones with 'holdfast lun remove' and 'rbd rm', or "
-			"make them independent with 'rbd flatten'",
-			"snapshot %s@%s is in use: %s", s->l->name, snap->name, why);
+		return snapshot_fail(e, err, "refused",
+				     "remove its clones ('holdfast lun remove' and 'rbd rm'), or "
+				     "make them independent with 'rbd flatten'",
+				     "snapshot %s@%s is in use: %s", s->l->name, snap->name, why);
 	if (err)
 		return rbd_set_error(s, "find the clones of", snap->name, err, e);
 	if (j->rq.dry_run)

@@ -133,6 +133,11 @@ static int read_map(int fd, uint64_t len, uint64_t size, struct change_map **map
 	return err;
 }
 
+bool record_is_unread(int err)
+{
+	return err && err != -ENOENT && err != -EBADMSG && err != -EPROTONOSUPPORT;
+}
+
 int record_read(const char *path, struct record *r, struct change_map **map)
 {
 	/* O_NONBLOCK: a FIFO of this name must not stop the LU from opening. */
@@ -145,6 +150,8 @@ int record_read(const char *path, struct record *r, struct change_map **map)
 		return -errno;
 	n = pread(fd, head, sizeof(head), 0);
 	err = n < 0 ? -errno : decode(head, (size_t)n, r);
+	if (err == -EISDIR || err == -ESPIPE)
+		err = -EBADMSG;
 	if (!err && map)
 		err = read_map(fd, get_be64(head + AT_MAP_LEN), r->size, map);
 	close(fd);

@@ -76,14 +76,20 @@ static int bind_store(const struct snapshot_set *s, int fd, struct snapshot_erro
 	return 0;
 }
 
-/* With rq.new_identity: whether the store was served under the LUN's name, but another UUID. */
-static bool has_former_identity(const struct snapshot_job *j, struct disk_mark *mark)
+/*
+ * With rq.new_identity: whether the store was served under the LUN's name, but another UUID.
+ * Returns 1, 0 or -errno.
+ */
+static int has_former_identity(const struct snapshot_job *j, struct disk_mark *mark)
 {
 	const struct snapshot_set *s = j->rq.sets[0];
 	bool copied;
+	const int err =
+		j->rq.new_identity ? mark_get(s->l->path, s->state_dir, mark, &copied) : -ENODATA;
 
-	return j->rq.new_identity && !mark_get(s->l->path, s->state_dir, mark, &copied) &&
-	       memcmp(mark->uuid, s->uuid, sizeof(s->uuid)) != 0 &&
+	if (err)
+		return mark_is_unread(err) ? err : 0;
+	return memcmp(mark->uuid, s->uuid, sizeof(s->uuid)) != 0 &&
 	       !strcmp((strrchr(mark->lun, '/') ?: "/") + 1, s->l->name);
 }
 
@@ -92,10 +98,10 @@ static int take_identity(const struct restore *t, struct snapshot_error *e)
 {
 	const struct snapshot_set *s = t->job->rq.sets[0];
 	struct disk_mark mark;
-	int err;
+	int err = has_former_identity(t->job, &mark);
 
-	if (!has_former_identity(t->job, &mark))
-		return 0;
+	if (err <= 0)
+		return err ? snapshot_io_error(e, err, "read the mark of", t->name) : 0;
 	memcpy(mark.uuid, s->uuid, sizeof(mark.uuid));
 	mark.version = 1; /* no reservations */
 	mark.ino = 0;
@@ -107,7 +113,7 @@ static int take_identity(const struct restore *t, struct snapshot_error *e)
 static int store_open(const struct snapshot_set *s, struct restore *t, struct snapshot_error *e)
 {
 	struct disk_mark mark;
-	const uint8_t *uuid = has_former_identity(t->job, &mark) ? mark.uuid : s->uuid;
+	const uint8_t *uuid = has_former_identity(t->job, &mark) > 0 ? mark.uuid : s->uuid;
 	const char *path = s->l->path;
 	struct stat st;
 	off_t size;
@@ -251,14 +257,27 @@ static int roll_back(struct snapshot_reader *r, struct restore *t, struct snapsh
 	return err;
 }
 
+/* Returns 1, 0 or -errno. */
+static int is_snapshot(const char *path, struct snapshot_error *e)
+{
+	const int err = snapshot_file_lookup(path);
+
+	if (err && err != -ENOENT)
+		return snapshot_fail(e, err, "failed", NULL, SNAPSHOT_FILE_UNKNOWN, path,
+				     strerror(-err));
+	return !err;
+}
+
 int snapshot_local_rollback(struct snapshot_job *j, struct snapshot_error *e)
 {
 	struct snapshot_set *s = j->rq.sets[0];
 	struct restore t = { .job = j, .fd = -1, .name = s->l->path };
 	struct snapshot_reader *r;
-	int err;
+	int err = strcmp(s->l->backend, "file") != 0 || s->l->readonly ? 1 : is_snapshot(t.name, e);
 
-	if (strcmp(s->l->backend, "file") != 0 || s->l->readonly || is_snapshot_file(s->l->path))
+	if (err < 0)
+		return err;
+	if (err)
 		return snapshot_fail(e, -EOPNOTSUPP, "refused", "clone the snapshot instead",
 				     "LUN %s is not a writable file or device, so it cannot be "
 				     "rolled back",
@@ -339,15 +358,17 @@ int snapshot_local_restore(struct snapshot_job *j, struct snapshot_reader *r,
 				     "LUN %s has no identity yet", s->l->name);
 	if (access(t.name, F_OK))
 		return errno == ENOENT ? restore_missing(j, r, e) : refuse_path(t.name, e);
-	if (is_snapshot_file(t.name) || (s->l->readonly && !s->l->cloning))
+	err = is_snapshot(t.name, e);
+	if (err < 0)
+		return err;
+	if (err || (s->l->readonly && !s->l->cloning))
 		return snapshot_fail(e, -EROFS, "refused", "restore to a new LUN",
 				     "%s is a snapshot, or the disk of a read-only LUN", t.name);
 	if (!j->rq.overwrite)
 		return snapshot_store_exists(t.name, e);
 	err = store_open(s, &t, e);
 	if (err == -ESTALE)
-		e->hint =
-			"check the path; if it is a replacement, confirm it by adding path=DEVICE";
+		e->hint = "check the path; if it is a replacement, confirm that (add path=DEVICE)";
 	err = err ?: roll_back(r, &t, e);
 	if (t.fd >= 0)
 		close(t.fd);

@@ -49,7 +49,7 @@ int snapshot_not_found(const struct snapshot_set *s, const char *name, struct sn
 int snapshot_store_exists(const char *store, struct snapshot_error *e)
 {
 	return snapshot_fail(e, -EEXIST, "needs_force",
-			     "add --force to overwrite it, or restore to a new LUN",
+			     "overwrite it with --force, or restore to a new LUN",
 			     "%s exists, and the restore would replace its data", store);
 }
 
@@ -262,6 +262,17 @@ void snapshot_set_leave(struct snapshot_set *s)
 	pthread_mutex_lock(&s->lock);
 	s->entered--;
 	pthread_mutex_unlock(&s->lock);
+}
+
+bool snapshot_set_is_closed(struct snapshot_set *s)
+{
+	bool closed;
+
+	pthread_mutex_lock(&s->lock);
+	closed = s->state == SNAPSHOT_SET_OPEN ? __atomic_load_n(&s->lu->closing, __ATOMIC_ACQUIRE)
+					       : s->state == SNAPSHOT_SET_CLOSED;
+	pthread_mutex_unlock(&s->lock);
+	return closed;
 }
 
 /* ---- all sets -------------------------------------------------------------------------------- */

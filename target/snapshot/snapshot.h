@@ -50,6 +50,8 @@ struct snapshot_error {
 	const char *code; /* static; as in control_error(): "refused", "not_found", ... */
 	const char *hint; /* static: what to do; or NULL */
 	char text[SNAPSHOT_TEXT_MAX];
+	unsigned
+		culprit; /* of a job that creates: 1 + the index of the set that has failed; or 0 */
 };
 
 /* Fills in e and returns err. code and hint are static. Does not block. */

@@ -37,22 +37,40 @@ static size_t record_text(const struct bound *r, char text[TEXT_MAX])
 	return len + CRC_LINE;
 }
 
-/* Returns 0; -ENOENT: there is none; -EBADMSG: it is damaged; or another -errno. */
-static int record_read(const char *file, struct bound *r)
+/* text has a NUL after its len bytes. Returns 0 or -EBADMSG. */
+static int record_parse(const char *text, ssize_t len, struct bound *r)
 {
-	char text[TEXT_MAX], again[TEXT_MAX];
-	const ssize_t len = state_read(file, text, sizeof(text) - 1);
+	char again[TEXT_MAX];
 	int head = 0;
 
-	if (len < 0)
-		return len == -ENOTDIR ? -ENOENT : (int)len;
-	text[len] = '\0';
 	if (sscanf(text, "holdfast device 1\npath %255[^\n]\n%n", r->path, &head) != 1 ||
 	    len <= head + CRC_LINE)
 		return -EBADMSG;
 	(void)snprintf(r->id.text, sizeof(r->id.text), "%.*s", (int)len - head - CRC_LINE,
 		       text + head);
 	return record_text(r, again) == (size_t)len && !strcmp(again, text) ? 0 : -EBADMSG;
+}
+
+/* Returns 0; -ENOENT: there is none; -EBADMSG: it is damaged; or another -errno. */
+static int record_read(const char *file, struct bound *r)
+{
+	char text[TEXT_MAX];
+	const ssize_t len = state_read(file, text, sizeof(text) - 1);
+
+	if (len < 0)
+		return len == -ENOTDIR ? -ENOENT : (int)len;
+	text[len] = '\0';
+	return record_parse(text, len, r);
+}
+
+int binding_parse(const char *text, struct device_id *id)
+{
+	struct bound r;
+	const int err = record_parse(text, (ssize_t)strlen(text), &r);
+
+	if (!err)
+		*id = r.id;
+	return err;
 }
 
 static int identify(const struct binding *b, struct bound *now)
@@ -189,39 +207,48 @@ static bool is_duplicate(const struct bound *was, dev_t dev)
 	       device_id_compare(&was->id, &id, NULL) == DEVICE_SAME;
 }
 
-static bool is_bound_to(const struct binding *b, const struct bound *now)
+/* Returns 1, 0 or -errno. */
+static int is_bound_to(const struct binding *b, const struct bound *now)
 {
 	char file[PATH_MAX];
 	struct bound was;
+	int err;
 
 	record_path(b, file);
-	return !record_read(file, &was) &&
-	       device_id_compare(&was.id, &now->id, NULL) == DEVICE_SAME &&
+	err = record_read(file, &was);
+	if (err)
+		return err == -ENOENT || err == -EBADMSG ? 0 : err;
+	return device_id_compare(&was.id, &now->id, NULL) == DEVICE_SAME &&
 	       !is_duplicate(&was, b->store->st_rdev);
 }
 
-bool binding_find(const struct binding *b, uint8_t uuid[16])
+int binding_find(const struct binding *b, uint8_t uuid[16])
 {
 	struct binding other = *b;
 	const struct dirent *d;
-	bool found = false;
+	int found, err = -ENOENT;
 	struct bound now;
 	char hex[33];
 	DIR *dir;
 
-	if (identify(b, &now) || device_id_is_anonymous(&now.id) ||
-	    (b->uuid && is_bound_to(b, &now)))
-		return false;
+	if (identify(b, &now) || device_id_is_anonymous(&now.id))
+		return -ENOENT;
+	found = b->uuid ? is_bound_to(b, &now) : 0;
+	if (found)
+		return found < 0 ? found : -ENOENT;
 	dir = opendir(b->state_dir);
 	if (!dir)
-		return false;
+		return errno == ENOTDIR ? -ENOENT : -errno;
 	other.uuid = uuid;
-	while (!found && (d = readdir(dir)))
-		found = sscanf(d->d_name, "lu-%32[0-9a-f]", hex) == 1 && strlen(hex) == 32 &&
-			strstr(d->d_name, ".device") && hex_get(hex, uuid, 16) &&
-			is_bound_to(&other, &now);
+	while (found <= 0 && (d = state_dir_next(dir, &err))) {
+		if (sscanf(d->d_name, "lu-%32[0-9a-f]", hex) != 1 || strlen(hex) != 32 ||
+		    !strstr(d->d_name, ".device") || !hex_get(hex, uuid, 16))
+			continue;
+		found = is_bound_to(&other, &now);
+		err = found < 0 ? found : err;
+	}
 	closedir(dir);
-	return found;
+	return found > 0 ? 0 : err;
 }
 
 int binding_claim(const struct binding *b)
@@ -229,9 +256,12 @@ int binding_claim(const struct binding *b)
 	struct binding former = *b;
 	char file[PATH_MAX];
 	uint8_t uuid[16];
+	const int err = binding_find(b, uuid);
 
+	if (err && err != -ENOENT)
+		return err;
 	former.uuid = uuid;
-	if (binding_find(b, uuid)) {
+	if (!err) {
 		record_path(&former, file);
 		if (unlink(file))
 			return -errno;

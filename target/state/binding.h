@@ -24,6 +24,10 @@
 #include <stdint.h>
 #include <sys/stat.h>
 
+#include "target/base/must_use.h"
+
+struct device_id;
+
 struct binding {
 	const char *state_dir;
 	const uint8_t *uuid;
@@ -43,14 +47,16 @@ int binding_check(const struct binding *b, char *err, size_t errlen);
 bool binding_would_move(const struct binding *b, char *text, size_t size);
 /* Binds the LU to this store. A failure is logged, and does not keep the LU from being served. */
 void binding_keep(const struct binding *b);
+/* Gets the identity from the text of a record. Returns 0, or -EBADMSG if it is damaged. */
+MUST_USE int binding_parse(const char *text, struct device_id *id);
 
 /*
  * These two are for the second set of records, in the directory of marks (mark.h).
  *
- * Finds the LU that an identifier binds to this store, under any path. False: there is none, or it
- * is b->uuid, which may be NULL.
+ * Finds the LU that an identifier binds to this store, under any path. Returns 0; -ENOENT: there is
+ * none, or it is b->uuid, which may be NULL; or another -errno.
  */
-bool binding_find(const struct binding *b, uint8_t uuid[16]);
+MUST_USE int binding_find(const struct binding *b, uint8_t uuid[16]);
 /* Binds this LU to the store, in place of any other LU. Logs nothing. Returns 0 or -errno. */
 int binding_claim(const struct binding *b);
 

@@ -31,8 +31,7 @@ static const char *after(const char *text, const char *prefix)
 
 /* ---- sysfs and udev -------------------------------------------------------------------------- */
 
-/* udev has "E:KEY=VALUE" for each property, and "S:NAME" for each link in /dev. */
-static bool udev_line(dev_t dev, const char *prefix, char *out, size_t size)
+bool device_udev_line(dev_t dev, const char *prefix, char *out, size_t size)
 {
 	char file[64];
 
@@ -421,7 +420,7 @@ static void read_drbd(struct reading *r)
 
 	if (major(r->disk) != DRBD_MAJOR)
 		return;
-	if (udev_line(r->disk, "S:drbd/by-res/", text, sizeof(text))) {
+	if (device_udev_line(r->disk, "S:drbd/by-res/", text, sizeof(text))) {
 		/* Without a `volume` section, older tools leave out the number. */
 		if (!strchr(text, '/'))
 			(void)snprintf(text + strlen(text), sizeof(text) - strlen(text), "/0");
@@ -509,7 +508,7 @@ static void read_port(struct reading *r, const char *prefix)
 	char text[DEVICE_VALUE_MAX], kind[DEVICE_KIND_MAX];
 	const int len = snprintf(kind, sizeof(kind), "%s@", prefix);
 
-	if (udev_line(r->disk, "E:ID_PATH=", text, sizeof(text)) &&
+	if (device_udev_line(r->disk, "E:ID_PATH=", text, sizeof(text)) &&
 	    !gethostname(kind + len, HOST_NAME_MAX + 1) && !strpbrk(kind, " \t\n"))
 		add(r, kind, text);
 }
@@ -518,7 +517,7 @@ static void read_hints(struct reading *r, dev_t dev)
 {
 	char text[DEVICE_VALUE_MAX];
 
-	if (udev_line(dev, "E:ID_PART_ENTRY_UUID=", text, sizeof(text)) ||
+	if (device_udev_line(dev, "E:ID_PART_ENTRY_UUID=", text, sizeof(text)) ||
 	    sysfs_line(dev, "uevent", "PARTUUID=", text, sizeof(text)))
 		add_line(r->id, "partuuid", text);
 	read_port(r, "port");
@@ -576,7 +575,7 @@ static bool is_unstable(const char *path, dev_t dev)
 	       !strcmp(name, kernel);
 }
 
-bool device_name_is_unstable(const char *path, dev_t dev, char *advice, size_t size)
+bool device_stable_link(dev_t dev, char *out, size_t size)
 {
 	/* The best first. */
 	static const char *const links[] = {
@@ -595,18 +594,24 @@ bool device_name_is_unstable(const char *path, dev_t dev, char *advice, size_t s
 		"S:disk/by-partuuid/",
 		"S:disk/by-path/",
 	};
+	char rest[DEVICE_VALUE_MAX];
+
+	for (size_t i = 0; i < sizeof(links) / sizeof(links[0]); i++)
+		if (device_udev_line(dev, links[i], rest, sizeof(rest)))
+			return snprintf(out, size, "/dev/%s%s", after(links[i], "S:"), rest) <
+			       (int)size;
+	return false;
+}
+
+bool device_name_is_unstable(const char *path, dev_t dev, char *advice, size_t size)
+{
 	char rest[DEVICE_VALUE_MAX], use[DEVICE_VALUE_MAX + 64] = "a link that does not change";
 
 	if (!is_unstable(path, dev))
 		return false;
 	if (device_attribute(dev, "loop/backing_file", rest, sizeof(rest)))
 		(void)snprintf(use, sizeof(use), "a link that does not change, or %s itself", rest);
-	for (size_t i = 0; i < sizeof(links) / sizeof(links[0]); i++) {
-		if (udev_line(dev, links[i], rest, sizeof(rest))) {
-			(void)snprintf(use, sizeof(use), "/dev/%s%s", after(links[i], "S:"), rest);
-			break;
-		}
-	}
+	device_stable_link(dev, use, sizeof(use));
 	(void)snprintf(advice, size, "%s may be another disk after a reboot: use %s", path, use);
 	return true;
 }

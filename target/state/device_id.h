@@ -76,5 +76,9 @@ void device_value(char out[DEVICE_VALUE_MAX], const char *text);
  * gets a sentence with the name to use instead. May block.
  */
 bool device_name_is_unstable(const char *path, dev_t dev, char *advice, size_t size);
+/* Writes that name. Returns false if udev has none, or if it does not fit. May block. */
+bool device_stable_link(dev_t dev, char *out, size_t size);
+/* file_line() for udev's record: "E:KEY=VALUE" for each property, "S:NAME" for each link. */
+bool device_udev_line(dev_t dev, const char *prefix, char *out, size_t size);
 
 #endif

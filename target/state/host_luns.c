@@ -12,6 +12,7 @@
 #include "target/log/log.h"
 #include "target/state/host_index.h"
 #include "target/state/state_file.h"
+#include "target/state/state_io.h"
 
 #define HEADER "holdfast host-luns 1\n"
 
@@ -37,7 +38,8 @@ static void entry_release(struct host_row *r)
 
 static void store(void);
 static struct host_index table = HOST_INDEX(table, sizeof(struct host_entry), entry_release, store);
-static const char *state_dir; /* NULL: not loaded yet */
+static const char *state_dir;  /* NULL: not loaded yet */
+static const char *unread_dir; /* atomic; set once the file in it could not be read */
 
 /* ---- the table; with the lock ---------------------------------------------------------------- */
 
@@ -155,6 +157,8 @@ static void store(void)
 	size_t len = 0;
 	int err;
 
+	if (host_luns_complete())
+		return;
 	text = host_luns_text(&len);
 	file_name(file, state_dir);
 	err = text ? state_replace_durably(file, text, len) : -ENOMEM;
@@ -374,36 +378,55 @@ static char *file_read(const char *file, int *err)
 	return NULL;
 }
 
-void host_luns_load(const char *dir)
+static int load(const char *dir)
 {
 	char file[PATH_MAX], *text;
-	bool damaged;
+	bool damaged = false;
 	int err;
 
-	if (__atomic_load_n(&state_dir, __ATOMIC_ACQUIRE) || access(dir, F_OK))
-		return;
+	if (__atomic_load_n(&state_dir, __ATOMIC_ACQUIRE))
+		return 0;
 	file_name(file, dir);
 	text = file_read(file, &err);
-	damaged = !text && err != -ENOENT;
+	err = text || err == -ENOENT || err == -ENOTDIR ? 0 : err;
+	if (err && !__atomic_exchange_n(&unread_dir, dir, __ATOMIC_ACQ_REL))
+		log_warn("event=host_luns path=%s msg=\"it cannot be read (%s): until it can, or "
+			 "is removed, reloads need --force\"",
+			 LOG_Q(file), strerror(-err));
 	pthread_mutex_lock(&table.lock);
 	if (text && !state_dir && !host_luns_parse(text, host_take, &damaged))
 		damaged = true;
 	host_index_trim(&table, HOST_LUNS_IDLE_MAX);
-	table.loaded = true;
-	__atomic_store_n(&state_dir, dir, __ATOMIC_RELEASE);
+	table.loaded = true; /* also after an error, so that store() tries again */
+	if (!err)
+		__atomic_store_n(&state_dir, dir, __ATOMIC_RELEASE);
 	pthread_mutex_unlock(&table.lock);
 	if (damaged)
-		log_warn("event=host_luns path=%s msg=\"it cannot be read whole (%s): reloads may "
-			 "not know which LUN numbers hosts have used\"",
-			 LOG_Q(file), text ? "damaged, or of a later version" : strerror(-err));
+		log_warn("event=host_luns path=%s msg=\"it cannot be read whole (damaged, or of a "
+			 "later version): reloads may not know which LUN numbers hosts have used\"",
+			 LOG_Q(file));
 	free(text);
+	return err;
+}
+
+void host_luns_load(const char *dir)
+{
+	if (!__atomic_load_n(&state_dir, __ATOMIC_ACQUIRE) && state_lookup(dir) != -ENOENT)
+		(void)load(dir);
+}
+
+int host_luns_complete(void)
+{
+	const char *dir = __atomic_load_n(&unread_dir, __ATOMIC_ACQUIRE);
+
+	return dir ? load(dir) : 0;
 }
 
 void host_luns_end(void)
 {
 	pthread_mutex_lock(&table.lock);
 	host_index_trim(&table, 0);
-	state_dir = NULL;
+	state_dir = unread_dir = NULL;
 	table.loaded = table.dirty = false;
 	pthread_mutex_unlock(&table.lock);
 }

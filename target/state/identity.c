@@ -26,8 +26,8 @@ static void file_of(char out[FILE_MAX], const char *state_dir, const uint8_t nam
 	snprintf(out, FILE_MAX, "%s/%s", state_dir, name);
 }
 
-static int identity_read(const char *state_dir, const uint8_t names[16], uint8_t uuid[16],
-			 uint64_t *backing)
+int identity_read(const char *state_dir, const uint8_t names[16], uint8_t uuid[16],
+		  uint64_t *backing)
 {
 	static const char removed[] = "\nremoved ";
 	char file[FILE_MAX], text[TEXT_MAX + 1], digits[33];
@@ -61,15 +61,6 @@ int identity_get(const char *state_dir, const uint8_t names[16], uint8_t uuid[16
 	uint64_t backing;
 
 	return identity_read(state_dir, names, uuid, &backing);
-}
-
-uint64_t identity_backing(const char *state_dir, const uint8_t names[16])
-{
-	uint8_t uuid[16];
-	uint64_t backing;
-
-	identity_read(state_dir, names, uuid, &backing);
-	return backing;
 }
 
 /* more: further lines. */
@@ -149,12 +140,11 @@ int identity_purge(const char *state_dir, const uint8_t uuid[16])
 	dir = opendir(state_dir);
 	if (!dir)
 		return -errno;
-	for (errno = 0; !err && (d = readdir(dir)); errno = 0) {
+	while (!err && (d = state_dir_next(dir, &err))) {
 		snprintf(file, sizeof(file), "%s/%s", state_dir, d->d_name);
 		if (belongs_to(state_dir, d->d_name, uuid) && unlink(file) && errno != ENOENT)
 			err = -errno;
 	}
-	err = err ?: -errno;
 	closedir(dir);
 	file_of(file, state_dir, uuid, "state");
 	return err ?: state_sync_dir(file);

@@ -164,14 +164,17 @@ bool mark_is_shared(const struct disk_mark *m)
 
 /* ---- get and put ----------------------------------------------------------------------------- */
 
-/* Returns when the file was created (ns since 1970), or 0 if that is not known. */
-static uint64_t file_born(const char *path)
+/* *born: when the file was created (ns since 1970), or 0 if that is not kept. 0 or -errno. */
+static int file_born(const char *path, uint64_t *born)
 {
 	struct statx sx;
 
-	if (statx(AT_FDCWD, path, 0, STATX_BTIME, &sx) || !(sx.stx_mask & STATX_BTIME))
-		return 0;
-	return (uint64_t)sx.stx_btime.tv_sec * 1000000000u + sx.stx_btime.tv_nsec;
+	*born = 0;
+	if (statx(AT_FDCWD, path, 0, STATX_BTIME, &sx))
+		return errno == ENOSYS || errno == EPERM ? 0 : -errno; /* a seccomp filter */
+	if (sx.stx_mask & STATX_BTIME)
+		*born = (uint64_t)sx.stx_btime.tv_sec * 1000000000u + sx.stx_btime.tv_nsec;
+	return 0;
 }
 
 static ssize_t record_read(const char *file, char *text)
@@ -205,6 +208,7 @@ static ssize_t read_by_identity(const char *path, const char *dir, const struct 
 	struct disk_mark named;
 	uint8_t uuid[16];
 	char file[4096];
+	int err;
 
 	if (n != -ENODATA) {
 		b.uuid = named.uuid;
@@ -212,8 +216,9 @@ static ssize_t read_by_identity(const char *path, const char *dir, const struct 
 		    !binding_would_move(&b, NULL, 0))
 			return n;
 	}
-	if (!binding_find(&b, uuid))
-		return n;
+	err = binding_find(&b, uuid);
+	if (err)
+		return err == -ENOENT ? n : err;
 	lu_record_path(dir, uuid, file, sizeof(file));
 	return record_read(file, text);
 }
@@ -229,6 +234,8 @@ int mark_get(const char *path, const char *state_dir, struct disk_mark *m, bool 
 	char text[MARK_TEXT_MAX], dir[4096], file[4096];
 	ssize_t n = -ENODATA;
 	struct stat st;
+	uint64_t born;
+	int err;
 
 	*copied = false;
 	if (stat(path, &st))
@@ -248,8 +255,16 @@ int mark_get(const char *path, const char *state_dir, struct disk_mark *m, bool 
 		return (int)n;
 	if (!mark_parse(text, (size_t)n, m))
 		return -EBADMSG;
-	*copied = S_ISREG(st.st_mode) && (m->ino != st.st_ino || m->born != file_born(path));
-	return 0;
+	if (!S_ISREG(st.st_mode))
+		return 0;
+	err = file_born(path, &born);
+	*copied = !err && (m->ino != st.st_ino || m->born != born);
+	return err;
+}
+
+bool mark_is_unread(int err)
+{
+	return err && err != -ENODATA && err != -EBADMSG;
 }
 
 bool mark_is_moved(const char *path, const char *state_dir, const uint8_t uuid[16],
@@ -271,7 +286,9 @@ int mark_put(const char *path, const char *state_dir, struct disk_mark *m)
 	if (stat(path, &st))
 		return -errno;
 	if (S_ISREG(st.st_mode)) {
-		born = file_born(path);
+		err = file_born(path, &born);
+		if (err)
+			return err;
 		if (m->ino && (m->ino != st.st_ino || m->born != born))
 			return -ESTALE;
 		m->ino = st.st_ino;

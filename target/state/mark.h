@@ -58,6 +58,8 @@ void mark_keeper(char out[MARK_KEEPER_MAX + 1], const char *state_dir);
  * or another -errno. May block.
  */
 int mark_get(const char *path, const char *state_dir, struct disk_mark *m, bool *copied);
+/* Whether this result of mark_get() leaves open if the disk has a valid mark. */
+bool mark_is_unread(int err);
 /* Whether the file is a copy of the one that was last served as this LU. Sets *m. May block. */
 bool mark_is_moved(const char *path, const char *state_dir, const uint8_t uuid[16],
 		   struct disk_mark *m);

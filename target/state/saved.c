@@ -211,7 +211,7 @@ static struct slot_label label_of(const struct saved_tie *t)
 	return l;
 }
 
-int saved_reload(struct saved *s, struct saved_image *img)
+static int image_load(struct saved *s, struct saved_image *img)
 {
 	struct slot_file *f = &s->slots;
 	const int err = slot_file_load(f);
@@ -236,6 +236,14 @@ int saved_reload(struct saved *s, struct saved_image *img)
 	img->uas = (struct ua_saved){ .v = s->uas, .n = s->nuas };
 	img->version = f->version;
 	return 0;
+}
+
+/* For serving the LU, an unreadable sector has the same remedies as a wrong checksum. */
+int saved_reload(struct saved *s, struct saved_image *img)
+{
+	const int err = image_load(s, img);
+
+	return err && err != -ENOMEM ? -EBADMSG : err;
 }
 
 const struct saved_tie *saved_tie(const struct saved *s)
@@ -405,20 +413,22 @@ int saved_look(const char *dir, const uint8_t uuid[16], struct saved_tie *t, uin
 	return e;
 }
 
-struct pr_state *saved_look_pr(const char *dir, const uint8_t uuid[16])
+int saved_look_pr(const char *dir, const uint8_t uuid[16], struct pr_state **pr)
 {
 	struct saved *s = saved_new(dir, uuid);
-	struct pr_state *pr = NULL;
 	struct saved_image img;
+	int err;
 
+	*pr = NULL;
 	if (!s)
-		return NULL;
-	if (!slot_file_open(&s->slots, false) && !saved_reload(s, &img))
-		pr = malloc(pr_state_size(img.pr));
-	if (pr)
-		memcpy(pr, img.pr, pr_state_size(img.pr));
+		return -ENOMEM;
+	err = slot_file_open(&s->slots, false) ?: image_load(s, &img);
+	if (!err && !(*pr = malloc(pr_state_size(img.pr))))
+		err = -ENOMEM;
+	if (!err)
+		memcpy(*pr, img.pr, pr_state_size(img.pr));
 	saved_free(s);
-	return pr;
+	return err == -ENOENT || err == -EBADMSG ? 0 : err;
 }
 
 void saved_close(struct saved *s)

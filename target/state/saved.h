@@ -14,6 +14,7 @@
 #define TARGET_SAVED_H
 
 #include "pr/pr.h"
+#include "target/base/must_use.h"
 #include "target/loop/reactor.h"
 #include "target/state/slot_file.h"
 #include "target/state/ua_saved.h"
@@ -66,8 +67,11 @@ struct saved_tie;
  */
 int saved_look(const char *dir, const uint8_t uuid[16], struct saved_tie *t, uint64_t *version,
 	       char *err, size_t errlen);
-/* The same for its reservations: a copy for free(), or NULL if they cannot be read. */
-struct pr_state *saved_look_pr(const char *dir, const uint8_t uuid[16]);
+/*
+ * The same for its reservations. *pr: a copy for free(); NULL if the state is absent or damaged, so
+ * that no host can hold any. Returns 0, or -errno if that is unknown.
+ */
+MUST_USE int saved_look_pr(const char *dir, const uint8_t uuid[16], struct pr_state **pr);
 
 /* Whether the file of a saved state that is open was deleted. Any thread that may block. */
 bool saved_deleted(void);

@@ -14,6 +14,7 @@
  */
 #include "target/state/shown.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,7 +31,7 @@ static void path_make(char path[PATH], const char *dir, const char *who, uint16_
 	snprintf(path, PATH, "%s/shown-%08" PRIx32 "-%u", dir, state_crc(who, strlen(who)), lun);
 }
 
-bool shown_get(const char *dir, const char *who, uint16_t lun, struct shown *s)
+int shown_get(const char *dir, const char *who, uint16_t lun, struct shown *s)
 {
 	char path[PATH], line[LINE + 1], name[LINE], uuid[33];
 	unsigned version;
@@ -38,11 +39,15 @@ bool shown_get(const char *dir, const char *who, uint16_t lun, struct shown *s)
 
 	path_make(path, dir, who, lun);
 	n = state_read(path, line, LINE);
-	line[n > 0 ? n : 0] = '\0';
+	if (n < 0)
+		return (int)n;
+	line[n] = '\0';
 	s->flags = 0;
-	return sscanf(line, "%u %383s %32s %" SCNu64 " %" SCNu32 " %" SCNx32, &version, name, uuid,
-		      &s->size, &s->block_size, &s->flags) >= 5 &&
-	       version == VERSION && !strcmp(name, who) && hex_get(uuid, s->uuid, sizeof(s->uuid));
+	if (sscanf(line, "%u %383s %32s %" SCNu64 " %" SCNu32 " %" SCNx32, &version, name, uuid,
+		   &s->size, &s->block_size, &s->flags) >= 5 &&
+	    version == VERSION && !strcmp(name, who) && hex_get(uuid, s->uuid, sizeof(s->uuid)))
+		return 0;
+	return -ENOENT;
 }
 
 int shown_put(const char *dir, const char *who, uint16_t lun, const struct shown *s)
@@ -64,6 +69,8 @@ int shown_touch(const char *dir, const char *who, uint16_t lun)
 
 	path_make(path, dir, who, lun);
 	n = state_read(path, text, sizeof(text));
+	if (n < 0 && n != -ENOENT)
+		return (int)n;
 	return state_replace_durably(path, text, n > 0 ? (size_t)n : 0);
 }
 

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "scsi/limits.h"
+#include "target/base/must_use.h"
 
 struct shown {
 	uint8_t uuid[16]; /* of the LU */
@@ -35,10 +36,10 @@ enum { SHOWN_WHO_MAX = ISCSI_NAME_MAX + 1 + 64 };
 
 /*
  * What was behind this LUN of the target, or of "TARGET/HOST" for a host with LUNs of its own.
- * Returns false if that is not known: it was never served, or the file is damaged. A thread that
+ * Returns 0; -ENOENT: it was never served, or the file is damaged; or another -errno. A thread that
  * may block.
  */
-bool shown_get(const char *dir, const char *who, uint16_t lun, struct shown *s);
+MUST_USE int shown_get(const char *dir, const char *who, uint16_t lun, struct shown *s);
 /* Makes it durable. Returns 0 or -errno; then the former still counts. A thread that may block. */
 int shown_put(const char *dir, const char *who, uint16_t lun, const struct shown *s);
 

@@ -197,31 +197,36 @@ static int slot_confirmed(struct slot_file *f, const uint64_t version[2])
 	return version[newest] && version[newest] >= acked ? newest : -EBADMSG;
 }
 
+/* A result of slot_read() if the slot's contents are unknown, or else 0. */
+static int read_error(int err)
+{
+	return err == -ENODATA || err == -EBADMSG ? 0 : err;
+}
+
 int slot_file_load(struct slot_file *f)
 {
 	uint64_t version[2];
-	int err[2], slot;
+	int err[2], slot, unread;
 
 	f->staged = 0;
 	for (unsigned i = 0; i < 2; i++)
 		err[i] = slot_read(f, i, &version[i]);
+	/* A slot that the disk cannot read may be the newer one. */
+	unread = read_error(err[0]) ?: read_error(err[1]);
 	if (f->format.commits) {
 		slot = slot_confirmed(f, version);
 		if (slot < 0)
-			return slot;
+			return unread ?: slot;
 	} else {
-		/* A slot that the disk cannot read may be the newer one. */
-		for (unsigned i = 0; i < 2; i++)
-			if (err[i] && err[i] != -ENODATA && err[i] != -EBADMSG)
-				return err[i];
+		if (unread)
+			return unread;
 		slot = version[1] > version[0];
 		if (!version[slot])
 			return err[0] == -ENODATA && err[1] == -ENODATA ? -ENODATA : -EBADMSG;
 	}
 	f->version = version[slot];
-	if (slot_read(f, (unsigned)slot, &version[slot]) || version[slot] != f->version)
-		return -EBADMSG;
-	return 0;
+	err[slot] = slot_read(f, (unsigned)slot, &version[slot]);
+	return read_error(err[slot]) ?: version[slot] != f->version ? -EBADMSG : 0;
 }
 
 bool slot_file_same_boot(const struct slot_file *f)

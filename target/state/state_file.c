@@ -43,7 +43,8 @@ uint32_t state_crc(const void *p, size_t n)
 
 ssize_t state_read(const char *file, char *text, size_t size)
 {
-	int fd = open(file, O_RDONLY | O_CLOEXEC), err;
+	/* O_NONBLOCK: a FIFO of this name must not hang the caller. */
+	int fd = open(file, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC), err;
 	ssize_t n;
 
 	if (fd < 0)
@@ -52,6 +53,17 @@ ssize_t state_read(const char *file, char *text, size_t size)
 	err = errno;
 	close(fd);
 	return n < 0 ? -err : n;
+}
+
+struct dirent *state_dir_next(DIR *dir, int *err)
+{
+	struct dirent *d;
+
+	errno = 0;
+	d = readdir(dir);
+	if (!d && errno)
+		*err = -errno;
+	return d;
 }
 
 int state_replace(const char *file, const char *text, size_t len)

@@ -1,11 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Functions that the files in the state directory (saved.h, journal.h, writers.h) share. */
+/*
+ * Functions that the files in the state directory (saved.h, journal.h, writers.h) share.
+ *
+ * A lookup has three results: found (0 or more), absent (-ENOENT), and any other -errno, after
+ * which the record may well exist. Where the answer decides about data, identity, reservations or a
+ * guard, such an error must refuse, change nothing, and not be remembered.
+ */
 #ifndef TARGET_STATE_FILE_H
 #define TARGET_STATE_FILE_H
 
+#include <dirent.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
+
+#include "target/base/must_use.h"
 
 enum { STATE_NAME_MAX = 64, STATE_BOOT_ID = 36 };
 
@@ -18,8 +27,10 @@ void state_name(char out[STATE_NAME_MAX], const uint8_t uuid[16], const char *ki
 void state_boot_id(char out[STATE_BOOT_ID + 1]);
 /* The checksum in all files of the state directory: CRC32C without the final inversion. */
 uint32_t state_crc(const void *p, size_t n);
-/* Reads a short file, at most size bytes. Returns their number or -errno. May block. */
-ssize_t state_read(const char *file, char *text, size_t size);
+/* A lookup that reads a short file, at most size bytes. Returns their number. May block. */
+MUST_USE ssize_t state_read(const char *file, char *text, size_t size);
+/* As readdir(3), but an error sets *err to -errno. Otherwise *err is left alone. May block. */
+MUST_USE struct dirent *state_dir_next(DIR *dir, int *err);
 /*
  * Writes a short file so that either the old or the new text is there as a whole, never a part.
  * A power failure can bring the old one back. Returns 0 or -errno. May block.

@@ -115,15 +115,16 @@ int state_remove(const char *path)
 	return unlink(path) ? -errno : 0;
 }
 
-bool state_exists(const char *path)
+int state_lookup(const char *path)
 {
 	struct sfile f;
+	int err;
 
 	if (!state_is_shared(path))
-		return !access(path, F_OK);
-	errno = -sfile_open(&f, path, O_RDONLY);
+		return access(path, F_OK) ? -errno : 0;
+	err = sfile_open(&f, path, O_RDONLY);
 	sfile_close(&f);
-	return !errno;
+	return err;
 }
 
 int state_copy(const char *from, const char *to)

@@ -8,11 +8,13 @@
 
 #include <jansson.h>
 
+#include "target/base/must_use.h"
+
 /*
- * *out gets a new reference, or NULL after an error. Returns 0 or -errno: -EBADMSG if the file is
- * damaged, -EPROTONOSUPPORT if `member` is above `version`.
+ * A lookup (state_file.h). *out gets a new reference, or NULL unless it returns 0. -EBADMSG: the
+ * file is damaged; -EPROTONOSUPPORT: `member` is above `version`.
  */
-int state_json_load(const char *file, const char *member, int version, json_t **out);
+MUST_USE int state_json_load(const char *file, const char *member, int version, json_t **out);
 /* The same for a text. */
 int state_json_parse(const char *text, const char *member, int version, json_t **out);
 /* Replaces the file durably. Returns 0 or -errno; -ENOMEM if object is NULL. */

@@ -131,19 +131,20 @@ static void lun_name(const struct tie_lun *l, char out[MARK_LUN_MAX + 1])
 	snprintf(out, MARK_LUN_MAX + 1, "%s/%s", l->target, l->name);
 }
 
-static bool state_there(const char *state_dir, const uint8_t uuid[16])
+static int saved_lookup(const char *state_dir, const uint8_t uuid[16])
 {
 	char name[STATE_NAME_MAX], file[4096];
 
 	state_name(name, uuid, "state");
 	snprintf(file, sizeof(file), "%s/%s", state_dir, name);
-	return state_exists(file);
+	return state_lookup(file);
 }
 
 /* m is the disk's mark, or NULL if it has none. Returns 0 or -errno. */
 static int who_find(const struct tie_lun *l, const struct disk_mark *m, bool copied, struct who *w)
 {
 	char lun[MARK_LUN_MAX + 1], keeper[MARK_KEEPER_MAX + 1];
+	uint64_t backing;
 	int e;
 
 	*w = (struct who){ .known = true, .kept = true };
@@ -151,13 +152,13 @@ static int who_find(const struct tie_lun *l, const struct disk_mark *m, bool cop
 		memcpy(w->uuid, l->uuid, 16);
 		return 0;
 	}
-	e = identity_get(l->state_dir, l->uuid, w->uuid);
+	e = identity_read(l->state_dir, l->uuid, w->uuid, &backing);
 	if (e < 0 && e != -ENOENT && e != -EIDRM)
 		return e;
 	w->known = w->kept = e == 1 || (!e && !l->added); /* disks of version 0.1.0 have no mark */
 	w->old = e == 1;
 	if (e == -EIDRM && !m && l->backing)
-		w->known = identity_backing(l->state_dir, l->uuid) == l->backing;
+		w->known = backing == l->backing;
 	lun_name(l, lun);
 	if (!w->known && m && !strcmp(m->lun, lun)) {
 		/* The state directory is another one or not mounted, or the disk came from afar. */
@@ -169,9 +170,11 @@ static int who_find(const struct tie_lun *l, const struct disk_mark *m, bool cop
 	 * But then its state is here, and it was this host that wrote both.
 	 */
 	if (w->known && m && copied && !memcmp(m->uuid, w->uuid, 16)) {
+		e = saved_lookup(l->state_dir, w->uuid);
+		if (e && e != -ENOENT)
+			return e;
 		mark_keeper(keeper, l->state_dir);
-		w->copy = strncmp(m->keeper, keeper, strcspn(keeper, ":") + 1) ||
-			  !state_there(l->state_dir, w->uuid);
+		w->copy = e || strncmp(m->keeper, keeper, strcspn(keeper, ":") + 1);
 	}
 	return 0;
 }
@@ -246,12 +249,17 @@ static int judge_device(const struct tie_lun *l, const struct who *w, enum tie_v
 
 int tie_check_device(const struct tie_lun *l, enum tie_verdict *verdict, char *err, size_t errlen)
 {
+	const int snapshot = l->path && !l->readonly ? snapshot_file_lookup(l->path) : -ENOENT;
 	struct disk_mark mark;
 	struct who w;
 	bool copied;
 
 	/* With a mark, version 0.3.0 has served it for writing, and hosts may depend on it. */
-	if (l->path && !l->readonly && is_snapshot_file(l->path) && disk_mark(l, &mark, &copied)) {
+	if (snapshot != -ENOENT && disk_mark(l, &mark, &copied)) {
+		if (snapshot) {
+			snprintf(err, errlen, SNAPSHOT_FILE_UNKNOWN, l->path, strerror(-snapshot));
+			return snapshot;
+		}
 		snprintf(err, errlen,
 			 "%s belongs to a snapshot, which must not change. Set readonly: on, or "
 			 "use 'holdfast snapshot clone' for a writable disk",
@@ -473,7 +481,7 @@ int tie_check(const struct tie_lun *l, char *err, size_t errlen)
 	enum tie_verdict v;
 	bool copied = false, marked, missing;
 	struct who w;
-	int e = tie_check_device(l, &v, err, errlen);
+	int lookup, e = tie_check_device(l, &v, err, errlen);
 
 	if (e)
 		return e;
@@ -482,7 +490,9 @@ int tie_check(const struct tie_lun *l, char *err, size_t errlen)
 	if (l->readonly || who_find(l, e ? NULL : &m, copied, &w) || !w.known)
 		return 0;
 	marked = !e && !(copied && memcmp(m.uuid, w.uuid, 16));
-	missing = !state_there(l->state_dir, w.uuid);
+	lookup = saved_lookup(l->state_dir, w.uuid);
+	/* Any user may check a new disk. For a marked one, saved_look() reports the error. */
+	missing = lookup == -ENOENT || (lookup && !marked);
 	v = judge_disk(e, &w, marked ? &m : NULL, missing);
 	if (v == TIE_GOOD && !missing) {
 		e = saved_look(l->state_dir, w.uuid, &t, &version, err, errlen);
@@ -528,12 +538,13 @@ int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *im
 	*verdict = TIE_GOOD;
 	*img = (struct saved_image){ .pr = pr_none };
 	e = disk_mark(l, &m, &copied);
-	if (e && e != -ENODATA && e != -EBADMSG && !l->readonly) {
+	r = who_find(l, e ? NULL : &m, copied, &w);
+	/* A read-only disk needs its mark only for its identity, and may be another user's. */
+	if (mark_is_unread(e) && (!l->readonly || (!w.known && e != -EACCES && e != -EPERM))) {
 		snprintf(err, errlen, "cannot read the mark of %s: %s", l->path ?: l->name,
 			 strerror(-e));
 		return e;
 	}
-	r = who_find(l, e ? NULL : &m, copied, &w);
 	is_new = !r && (!w.known || (w.copy && (l->adopt || (l->readonly && !w.kept))));
 	if (is_new) {
 		w = (struct who){ .known = false };
@@ -564,7 +575,12 @@ int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *im
 	stale = l->adopt && (marked || e == -EBADMSG);
 	state_name(name, w.uuid, "state");
 	snprintf(file, sizeof(file), "%s/%s", l->state_dir, name);
-	missing = !state_exists(file) && errno == ENOENT;
+	r = state_lookup(file);
+	if (r && r != -ENOENT) {
+		snprintf(err, errlen, "%s: %s", file, strerror(-r));
+		return r;
+	}
+	missing = r;
 	/* Do not create the file before it is clear that the disk is new. */
 	*verdict = judge_disk(e, &w, marked ? &m : NULL, missing);
 	if (*verdict == TIE_GOOD || l->adopt) {

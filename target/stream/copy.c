@@ -80,6 +80,7 @@ bool copy_init(struct copy *c, const char *path)
 {
 	char name[PATH_MAX];
 	struct stat st;
+	int err;
 
 	*c = (struct copy){ .dir = -1, .lock = -1, .fd = -1 };
 	if (!*path || snprintf(name, sizeof(name), "%s", path) >= PATH_MAX || !follow_links(name))
@@ -88,7 +89,10 @@ bool copy_init(struct copy *c, const char *path)
 		return copy_fail(c, NULL, "%s is %s", name,
 				 S_ISLNK(st.st_mode) ? "a link of another user"
 						     : "not a regular file");
-	if (is_snapshot_file(name))
+	err = snapshot_file_lookup(name);
+	if (err && err != -ENOENT)
+		return copy_fail(c, NULL, SNAPSHOT_FILE_UNKNOWN, name, strerror(-err));
+	if (!err)
 		return copy_fail(c, "choose another file", "%s belongs to a snapshot", name);
 	for (int i = 0; i < COPY_FILES; i++)
 		snprintf(c->path[i], sizeof(c->path[i]), "%s%s", name, suffixes[i]);

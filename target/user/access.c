@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "backends/backing.h"
+#include "target/base/json.h"
 #include "target/base/memstream.h"
 #include "target/config/config_check.h"
 #include "target/state/mark.h"
@@ -23,6 +24,8 @@ struct audit {
 	const struct config *c;
 	const char *config_dir; /* only for a new server */
 	const char *only_dir;	/* if set, nothing else is checked */
+	const char *only_file;	/* likewise */
+	const json_t *devices;	/* that the user is about to get; or NULL */
 	FILE *out;
 	json_t *reported; /* the paths, as keys */
 	bool failed;
@@ -78,8 +81,7 @@ static void print_command(const struct audit *a, const char *command, const char
 	}
 }
 
-/* The owner of such a directory can replace the files of other programs. */
-static bool is_system_directory(const char *path)
+bool user_is_system_directory(const char *path)
 {
 	static const char *const all[] = { "/",		"/boot",      "/etc",	  "/home",
 					   "/media",	"/mnt",	      "/opt",	  "/root",
@@ -108,7 +110,7 @@ static void report(struct audit *a, const char *given, const struct need *n)
 	else
 		(void)fprintf(a->out, "%s: %suser: ", a->c->file, n->warning ? "warning: " : "");
 	(void)fprintf(a->out, "%s cannot %s %s", a->c->user, n->verb, path);
-	if (n->mode & W_OK && is_system_directory(path)) {
+	if (n->mode & W_OK && user_is_system_directory(path)) {
 		(void)fputs(" (expected a directory for Holdfast alone, such as a subdirectory)\n",
 			    a->out);
 		return;
@@ -302,7 +304,7 @@ static void check_store(struct audit *a, const struct config_lun *l)
 		check_directory(a, dir, false);
 	else if (l->readonly)
 		check_file(a, l->path, &to_read);
-	else
+	else if (!json_has_text(a->devices, l->path))
 		check_file(a, l->path, S_ISBLK(st.st_mode) ? &to_write_device : &to_write);
 	for (unsigned i = 0; l->backing && i < l->backing->n; i++) {
 		const struct backing_file *f = &l->backing->files[i];
@@ -412,6 +414,8 @@ static bool audit(struct audit a)
 	a.reported = json_object();
 	if (a.only_dir)
 		check_directory(&a, a.only_dir, false);
+	else if (a.only_file)
+		a.failed = denied(a.only_file, R_OK | W_OK);
 	else
 		check_all(&a);
 	json_decref(a.reported);
@@ -425,9 +429,16 @@ bool user_check_access(const struct config *c, FILE *errors)
 	return !c->user || audit((struct audit){ .c = c, .out = errors });
 }
 
-bool user_check_new_server(const struct config *c, const char *config_dir, FILE *errors)
+bool user_check_new_server(const struct config *c, const char *config_dir, const json_t *devices,
+			   FILE *errors)
 {
-	return audit((struct audit){ .c = c, .config_dir = config_dir, .out = errors });
+	return audit((struct audit){
+		.c = c, .config_dir = config_dir, .devices = devices, .out = errors });
+}
+
+bool user_is_denied(const struct config *c, const char *path)
+{
+	return !audit((struct audit){ .c = c, .only_file = path, .out = stderr });
 }
 
 void user_report_access(const struct config *c, FILE *errors)

@@ -9,6 +9,8 @@
 #ifndef TARGET_USER_ACCESS_H
 #define TARGET_USER_ACCESS_H
 
+#include <jansson.h>
+
 #include "target/config/config.h"
 
 /* For --check. Returns false after an error; true if c has no user. */
@@ -18,9 +20,10 @@ void user_report_access(const struct config *c, FILE *errors);
 
 /*
  * For `holdfast init`, which will create the configuration file in config_dir, and give new
- * directories to the user (directory.h).
+ * directories (directory.h) and the array of paths `devices` to the user.
  */
-bool user_check_new_server(const struct config *c, const char *config_dir, FILE *errors);
+bool user_check_new_server(const struct config *c, const char *config_dir, const json_t *devices,
+			   FILE *errors);
 
 /*
  * Returns NULL if c has no user, or if it can create files in dir or can create dir. Otherwise one
@@ -28,5 +31,11 @@ bool user_check_new_server(const struct config *c, const char *config_dir, FILE 
  * IDs, and may call it from any thread that may block.
  */
 char *user_check_directory(const struct config *c, const char *dir);
+
+/* Whether path exists, and c's user may not read and write it. */
+bool user_is_denied(const struct config *c, const char *path);
+
+/* The owner of such a directory can replace the files of other programs. Pure. */
+bool user_is_system_directory(const char *path);
 
 #endif

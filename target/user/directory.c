@@ -31,11 +31,12 @@ static DIR *open_if_new(const char *dir, const char *socket)
 	const struct dirent *e;
 	struct stat st;
 	bool is_new = d && !fstat(fd, &st) && !(st.st_mode & S_ISVTX);
+	int err = 0;
 
-	while (is_new && (e = readdir(d)))
+	while (is_new && (e = state_dir_next(d, &err)))
 		is_new = !strcmp(e->d_name, ".") || !strcmp(e->d_name, "..") ||
 			 !strcmp(e->d_name, "lost+found") || is_socket_file(e->d_name, socket);
-	if (is_new)
+	if (is_new && !err)
 		return d;
 	if (d)
 		closedir(d);

@@ -51,7 +51,7 @@ bool metrics_backups(FILE *f)
 						  .sent = s.sent,
 						  .running = s.running,
 						  .failed = s.state == BACKUP_FAILED || *s.warning,
-						  .overdue = s.state == BACKUP_NONE ||
+						  .overdue = (s.state == BACKUP_NONE && b->nluns) ||
 							     s.state == BACKUP_OVERDUE };
 	}
 	for (const struct metric *m = metrics; m < metrics + sizeof(metrics) / sizeof(*m); m++) {

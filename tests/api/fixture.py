@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A daemon and its API server in a temporary directory, for calls.py. Every response is checked against the OpenAPI file."""
+import contextlib
 import http.client
 import json
 import os
@@ -32,6 +33,17 @@ def soon(condition):
         time.sleep(0.005)
 
 
+def is_opening(lun):
+    """An attempt shows as no_answer after a second, and as waiting_for_lock without a reason just before it succeeds."""
+    return lun["state"] in ("opening", "no_answer") or (lun["state"] == "waiting_for_lock" and not lun.get("why"))
+
+
+def children():
+    for thread in os.listdir("/proc/self/task"):
+        with contextlib.suppress(OSError):
+            yield from map(int, pathlib.Path(f"/proc/self/task/{thread}/children").read_text().split())
+
+
 class Program:
     """Runs in a process group of its own. Its log grows over all starts."""
 
@@ -39,6 +51,24 @@ class Program:
         self.log, self.ready, self.command = log, ready, command
         self.process = None
         log.touch()
+
+    @property
+    def process(self):
+        """Its Popen, or None. If a thread was slow, an upgrade continues in a new process: our child too, and in the same group."""
+        for pid in children() if self.popen else ():
+            with contextlib.suppress(OSError):
+                if pid not in self.pids and os.getpgid(pid) == self.pids[0] and self.is_successor(pid):
+                    self.pids.append(pid)
+                    self.popen.pid, self.popen.returncode = pid, None
+        return self.popen
+
+    @process.setter
+    def process(self, popen):
+        self.popen, self.pids = popen, [popen.pid] if popen else []
+
+    def is_successor(self, pid):
+        """As opposed to an orphaned helper. A process that has ended has no arguments left, so the log tells."""
+        return f" pid={pid} " in self.text() or b"holdfastd\0" in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes()
 
     def text(self):
         return self.log.read_text(errors="replace")
@@ -55,7 +85,7 @@ class Program:
         process, self.process = self.process, None
         if not process or process.poll() is not None:
             return not process
-        os.killpg(process.pid, signal.SIGKILL)
+        os.killpg(os.getpgid(process.pid), signal.SIGKILL)
         process.wait()
         return True
 
@@ -214,7 +244,7 @@ targets:
         soon(lambda: program is not self.server or is_closed(API_PORT))
 
     def await_luns(self):
-        soon(lambda: all(lun["state"] != "opening" for lun in json.loads(self.cli("--json", "lun", "list"))["luns"]))
+        soon(lambda: not any(map(is_opening, json.loads(self.cli("--json", "lun", "list"))["luns"])))
 
     def hosts(self):
         hosts = Hosts()
@@ -231,7 +261,8 @@ targets:
         return self.cli("token", "create", name, f"target={target}", *(place or self.place()), *keys).strip()
 
     def files(self):
-        return sorted(str(path.relative_to(self.disks)) for path in self.disks.rglob("*") if path.is_file())
+        return sorted(str(path.relative_to(self.disks)) for path in self.disks.rglob("*")
+                      if path.is_file() and not path.name.startswith(".holdfast-config"))
 
     def request(self, method, path, body=None, token=None, name=None):
         """token "": none. Returns the status and the body."""

@@ -95,6 +95,10 @@ for share in smb nfs; do
 		umount $to
 		says "$to is not mounted" backup run --force job
 		says "$to is not mounted" status --check
+		chown backup $to
+		mv /etc/fstab /etc/fstab.off
+		says "no longer has the versions" backup run job
+		mv /etc/fstab.off /etc/fstab
 		[ -z "$(ls -A $to)" ]
 		mount $to
 		holdfast backup verify job

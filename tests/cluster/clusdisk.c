@@ -234,7 +234,7 @@ static int out(int fd, int action, uint64_t key, uint64_t sa_key)
 }
 
 /* Sends PERSISTENT RESERVE IN and returns the length of the answer. */
-static unsigned in(int fd, int action, uint8_t *buf, unsigned len)
+static unsigned in(int fd, int action, uint8_t *buf, unsigned size, unsigned len)
 {
 	uint8_t cdb[10] = {
 		PR_IN, (uint8_t)action, 0, 0, 0, 0, 0, (uint8_t)(len >> 8), (uint8_t)len
@@ -245,7 +245,7 @@ static unsigned in(int fd, int action, uint8_t *buf, unsigned len)
 	for (int i = 0; i < TRIES && status == CHECK_CONDITION; i++) {
 		uint64_t us;
 
-		got = len;
+		got = size;
 		status = command(fd, cdb, sizeof(cdb), SG_DXFER_FROM_DEV, buf, &got, &us);
 		fprintf(times, "pr %llu %s\n", (unsigned long long)us,
 			action == READ_KEYS ? "READ KEYS" : "READ RESERVATION");
@@ -260,7 +260,7 @@ static unsigned in(int fd, int action, uint8_t *buf, unsigned len)
 static unsigned keys_read(int fd, uint64_t *keys)
 {
 	uint8_t buf[8 + 8 * KEYS_MAX];
-	unsigned got = in(fd, READ_KEYS, buf, sizeof(buf)), n;
+	unsigned got = in(fd, READ_KEYS, buf, sizeof(buf), sizeof(buf)), n;
 
 	if (got < 8 || got != 8 + get_be(buf + 4, 4) || got % 8)
 		errx(1, "READ KEYS: %u bytes, ADDITIONAL LENGTH %u", got,
@@ -274,14 +274,16 @@ static unsigned keys_read(int fd, uint64_t *keys)
 /* With each ALLOCATION LENGTH the answer must be cut there, and otherwise the same. */
 static void keys_bounds(int fd)
 {
-	uint8_t whole[8 + 8 * KEYS_MAX], part[8 + 8 * KEYS_MAX];
-	unsigned all = in(fd, READ_KEYS, whole, sizeof(whole));
+	/* Linux 6.12 bounces an unaligned buffer, and overwrites its unused end. */
+	_Alignas(4096) uint8_t part[4096];
+	uint8_t whole[8 + 8 * KEYS_MAX];
+	unsigned all = in(fd, READ_KEYS, whole, sizeof(whole), sizeof(whole));
 
 	for (unsigned n = 0; n <= all + 8; n++) {
 		unsigned want = n < all ? n : all, got;
 
 		memset(part, 0xee, sizeof(part));
-		got = in(fd, READ_KEYS, part, n);
+		got = in(fd, READ_KEYS, part, sizeof(part), n);
 		if (got != want || memcmp(part, whole, want) || part[want] != 0xee)
 			errx(1, "READ KEYS with ALLOCATION LENGTH %u: got %u bytes, expected %u", n,
 			     got, want);
@@ -315,7 +317,7 @@ static void print_keys(void)
 static char owner(int fd)
 {
 	uint8_t buf[64];
-	unsigned got = in(fd, READ_RESERVATION, buf, sizeof(buf));
+	unsigned got = in(fd, READ_RESERVATION, buf, sizeof(buf), sizeof(buf));
 
 	if (got == 8)
 		return '-';

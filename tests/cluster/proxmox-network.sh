@@ -71,5 +71,5 @@ node a 'wait_for sessions_up 2; pvesm status; wait_for path_count_is 2; has "one
 expect "stale numbers of a" "$(stale_numbers a)" 0
 guests "a b" "pvesm remove vms
 $(guide proxmox logout)"
-expect "the files of the storage" "$(find "$HF_RUN/disks/holdfast/pve" -type f)" ""
+expect "the files of the storage" "$(find "$HF_RUN/disks/holdfast/pve" -type f ! -name '.holdfast-config*')" ""
 say "done"

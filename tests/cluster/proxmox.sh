@@ -101,7 +101,7 @@ node a "pvesm call vdisk_free \$V; pvesm remove vms
 $logout"
 
 expect "the LUNs" "$(holdfast --json lun list | jq -r '.luns[].name')" foreign
-expect "the files of the storage" "$(find "$HF_RUN/disks/pve" -type f)" ""
+expect "the files of the storage" "$(find "$HF_RUN/disks/pve" -type f ! -name '.holdfast-config*')" ""
 cmp -n 1M "$HF_RUN/disks/foreign.img" /dev/zero
 target_stop
 say "done"

@@ -159,7 +159,7 @@ server "systemctl stop holdfast
 	systemctl start holdfast
 	$admin_ssh
 	$(guide backups add | head -n 1)
-	$(guide backups bare)
+	$(guide recovery bare)
 	cmp /tmp/data /srv/holdfast/csv1.img
 	$(guide backups add)
 	$(guide backups verify)

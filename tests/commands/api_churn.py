@@ -62,7 +62,7 @@ class Churn(Fixture):
         return statistics.median(times), series
 
     def state_files(self):
-        return sum(len(files) for _, _, files in os.walk(self.dir / "state"))
+        return sum(not name.startswith(".holdfast-config") for _, _, files in os.walk(self.dir / "state") for name in files)
 
     def send(self, connection, method, path, body=None):
         connection.request(method, f"/v1/{path}", body and json.dumps(body), {"Authorization": f"Bearer {self.token}"})

@@ -154,7 +154,7 @@ class Server(Sweep, CommandTest):
         for name, words, options in commands:
             if name == "snapshot rollback":
                 self.text("lun", "offline", "disk")
-            if not name.startswith(("cluster ", "pair ")):  # pair_commands.py has the latter
+            if not name.startswith(("cluster ", "pair ", "recover")):  # see pair_commands.py and recover.py
                 self.sweep(name, words, options)
             if name == "snapshot rollback":
                 self.text("lun", "online", "disk")

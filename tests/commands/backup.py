@@ -86,13 +86,11 @@ class Runs(WithVersion):
         self.idle()
         self.assertEqual(len(self.versions()), 3)
 
-    def test_a_group_has_all_versions_or_none(self):
+    def test_a_lun_joins_the_job(self):
         self.text("lun", "add", "kvm", "log", "path=log.img", "size=1M")
         self.text("backup", "set", "job", "luns=disk,log")
         self.assertEqual(self.job()["state"], "none")
         self.backup()
-        (self.repository / "log/incoming.qcow2").mkdir()
-        self.fails("log: Is a directory", "backup", "run", "job")
         self.assertEqual([(v["lun"], v["name"]) for v in self.json("backup", "list", "job")["versions"]],
                          [("disk", self.first), ("disk", self.newest), ("log", self.newest)])
 
@@ -101,7 +99,7 @@ class Runs(WithVersion):
             self.assertIn("in the backup job", self.refused(1, "refused", *command, "--force"))
         self.text("lun", "rename", "--force", "disk", "renamed")
         self.assertEqual(self.backup()[1], 0)
-        self.assertEqual([path.name for path in self.repository.iterdir()], ["renamed"])
+        self.assertEqual([path.name for path in self.repository.glob("[!.]*")], ["renamed"])
         self.text("lun", "rename", "--force", "renamed", "disk")
         self.backup()
         self.text("backup", "remove", "job")
@@ -160,9 +158,9 @@ class Descent(WithVersion):
         self.assertNotIn(self.first, self.versions())
         self.assert_all_good()
 
-    def test_a_quarter_of_the_disk_is_refused(self):
-        self.replace_data(self.disk.read_bytes()[:10 * BLOCK])
-        self.fails("has 640K of data, but its last version had 2.5M", "backup", "run", "job")
+    def test_an_emptied_disk_is_refused(self):
+        self.replace_data(b"")
+        self.fails("is empty, but its last version has data", "backup", "run", "job")
         self.assertEqual(list(self.versions()), [self.first])
         self.restore_in_place(self.first)
         self.backup()
@@ -175,7 +173,7 @@ class Descent(WithVersion):
         self.set_time(self.now - HOUR)
         self.backup()
         self.replace_data(b"")
-        self.fails("has 0 of data", "backup", "run", "job")
+        self.fails("is empty", "backup", "run", "job")
 
     def test_another_snapshot_of_that_name_is_no_base(self):
         self.write(1)
@@ -202,8 +200,8 @@ class Descent(WithVersion):
 
     def test_a_directory_that_was_moved_aside_stays(self):
         (self.repository / "disk").rename(self.repository / "archive")
-        self.fails("no longer has the versions", "backup", "run", "job")
-        self.assertEqual(self.backup("--force")[1], 40)
+        self.assertEqual(self.backup()[1], 40)
+        self.fails("had no versions of LUN disk", "status", "--check")
         self.text("backup", "verify", self.to, f"archive@{self.first}")
 
     def test_a_lineage_that_cannot_be_read(self):
@@ -224,7 +222,7 @@ class Descent(WithVersion):
         self.assertEqual(path.read_text(), later)
 
     def test_a_history_that_cannot_be_read(self):
-        path = self.dir / "state/backups.json"
+        path, kept = self.dir / "state/backups.json", self.dir / "state/backups.json.unreadable"
         for text, reason in ("{", "damaged"), ('{"holdfast_backups": 1}', "damaged"), ('{"holdfast_backups": 2, "jobs": {}}', "later"):
             self.idle()
             path.write_text(text)
@@ -236,11 +234,26 @@ class Descent(WithVersion):
             (self.dir / "away").rename(self.repository)
             self.backup()
             self.assertEqual(self.job()["state"], "ok")
+            self.assertEqual(kept.read_text(), text)
+        self.idle()
+        self.crash()
+        self.backup()
+        self.assertEqual(kept.read_text(), text)
+        self.idle()
+        path.rename(kept)  # as after a crash before the new one is written
+        self.crash()
+        self.fails("backups.json cannot be read", "status", "--check")
 
     def test_an_unmounted_destination_is_not_filled(self):
-        self.mount(self.repository, "16M")
+        shutil.rmtree(self.repository / "disk")
+        run("mount", "-t", "tmpfs", "none", self.repository)
+        try:
+            self.backup()
+        finally:
+            run("umount", "-l", self.repository)
+        before = list(self.repository.iterdir())
         self.fails("no longer has the versions", "backup", "run", "job")
-        self.assertEqual(list(self.repository.iterdir()), [])
+        self.assertEqual(list(self.repository.iterdir()), before)
         self.assertEqual(self.backup("--force")[1], 40)
 
 
@@ -519,7 +532,7 @@ class BareServer(WithVersion):
         if os.getenv("HF_STORE"):
             run("tar", "-C", self.dir, "-cJf", STORED.resolve() / f"{os.environ['HF_STORE']}.backups.tar.xz", "backups",
                 "state/backups.json", next(self.dir.glob("state/*.lineage")).relative_to(self.dir))
-        for archive in (STORED / f"{version}.backups.tar.xz" for version in ("0.3.1", "0.4.0", "0.4.1", "0.5.0")):
+        for archive in (STORED / f"{version}.backups.tar.xz" for version in ("0.3.1", "0.4.0", "0.4.1", "0.5.0", "0.6.0")):
             self.lose_server(bare=True)
             shutil.rmtree(self.repository)
             run("tar", "-C", self.dir, "-xf", archive, "backups")

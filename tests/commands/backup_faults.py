@@ -3,7 +3,7 @@
 import shutil
 
 from backup_fixture import BackupTest
-from command import main, soon
+from command import main
 from injector import MODES, Injector, sweep
 from power_cut import PowerCuts
 
@@ -94,7 +94,7 @@ class Cases:
 
         def check(succeeded):
             self.holdfast("lun", "online", "--force", "disk")
-            soon(lambda: self.luns()["disk"]["state"] != "opening")
+            self.await_luns()
             if succeeded or not self.sense():
                 untouched = not succeeded and self.pages[16] in self.disk.read_bytes()
                 self.assert_data(self.disk, self.pages if untouched else self.saved[self.first])

@@ -80,7 +80,7 @@ class Coverage(JobTest):
     def test_a_job_that_lists_a_lun_takes_it(self):
         self.add_target_job("manual=on")
         self.text("backup", "add", "own", "luns=disk", f"to={self.to}", "manual=on")
-        self.assertEqual((self.job()["luns"], self.job()["state"]), ([], "ok"))
+        self.assertEqual((self.job()["luns"], self.job()["state"]), ([], "none"))
         self.fails("has no LUNs yet", "backup", "run", "job")
 
     def test_more_luns_than_one_snapshot_takes(self):
@@ -89,7 +89,7 @@ class Coverage(JobTest):
         with self.config.open("a") as config:
             config.writelines(f"      - {{lun: {i}, name: a{i}, path: more/{i}.img, size: 1M}}\n" for i in range(1, 66))
         self.text("reload")
-        soon(lambda: all(lun["state"] != "opening" for lun in self.luns().values()))
+        self.await_luns()
         self.add_target_job("manual=on")
         self.write(3)
         self.assertEqual(len(self.run_job()), 66)
@@ -104,7 +104,8 @@ class Coverage(JobTest):
         self.assertEqual(self.run_job(1), ["disk"])
         self.crash()
         self.text("backup", "verify", "job")
-        self.fails("skipped 1 of 2 LUNs: LUN log is offline", "status", "--check")
+        self.fails("job: backup failed: LUN log is offline", "status", "--check")
+        self.assertEqual(self.job()["error"], "it skipped 1 of 2 LUNs: LUN log is offline")
         self.assertEqual((self.job()["skipped"], self.job()["next"], self.without_backup()), (["log"], "2027-01-05T01:00:00.000Z", []))
         self.set_time(self.now + HOUR)
         self.text("lun", "online", "log")
@@ -114,17 +115,6 @@ class Coverage(JobTest):
         self.assertEqual(self.holdfast("--json", "backup", "run", "job").json()["error"]["code"], "refused")
         self.text("backup", "set", "job", "exclude=log")
         self.assertEqual(self.warnings(), [])
-
-    def test_a_reused_name_stops_no_other_lun(self):
-        self.add_lun("log")
-        self.add_target_job("manual=on")
-        self.run_job()
-        self.text("lun", "delete", "--force", "log")
-        self.add_lun("log")
-        self.assertEqual(self.run_job(1), ["disk"])
-        self.assertEqual((self.warnings(), self.without_backup()), (["failed"], ["log"]))
-        self.backup("--force")
-        self.assertEqual((self.warnings(), self.without_backup()), ([], []))
 
     def test_swapped_names_are_reported(self):
         self.add_job("manual=on")
@@ -354,9 +344,10 @@ class Online(JobTest):
         self.fails("the disk of another LUN", *self.RESTORE, "--force")
         self.assert_data(self.disk, {})
 
-    def test_a_lun_that_stays_offline_has_the_data(self):
+    def test_a_copy_in_the_target_is_only_a_warning(self):
         self.text("backup", "restore", "--force", "job", "disk", "copy")
-        self.fails("(?s)copies of one disk.*the data is restored, but", *self.RESTORE, "--force")
+        self.assertIn("copies of one disk", self.text(*self.RESTORE, "--force"))
+        self.assert_served_as(self.wwid)
         self.assert_data(self.disk, self.pages)
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A seeded model of nightly backups over SSH. The disk begins empty, and the destination is tight. There are kills, cut links, full disks,
-power cuts, bit rot, resizes, restores, a lost server and a second one.
+power cuts, bit rot, resizes, restores, trims, a rotated destination, a lost server and a second one.
 
 Every listed version has the data of its instant. The status is OK exactly if tonight's version of the live disk is the newest, and no
 damage is older than SCRUB_DAYS.
@@ -10,7 +10,7 @@ import os
 import shutil
 import time
 
-from backup_fixture import BLOCK, DAY, FIRST_NIGHT, HOUR, M, SCRUB_DAYS, BackupTest, OnDevice, OnImage, run
+from backup_fixture import BLOCK, DAY, FIRST_NIGHT, HOUR, M, PAGE, SCRUB_DAYS, BackupTest, OnDevice, OnImage, run
 from command import main, soon
 from power_cut import PowerCuts
 
@@ -133,6 +133,30 @@ class Files(BackupTest):
         self.restore_in_place(self.random.choice(list(self.versions())), "--no-snapshot")
         self.quiet(night)
 
+    def rotated(self, night):
+        """The destination is empty for one night, and then lacks that version."""
+        (self.repository / "disk").rename(self.repository / ".away")
+        self.at(night)
+        self.assertIn("start anew", self.status_after_run().out)
+        self.assert_readable(self.due)
+        shutil.rmtree(self.repository / "disk")
+        (self.repository / ".away").rename(self.repository / "disk")
+        self.quiet(night + DAY)
+
+    def trimmed(self, night):
+        """Most data goes, and a crash loses the changed blocks, unless Ceph has them."""
+        self.write(*(block for block in range(100) if block * BLOCK // PAGE not in self.pages))  # a trimmed version may be restored
+        self.quiet(night)
+        last = self.due
+        self.write(*range(100), zero=True)
+        self.crash()
+        self.at(night + DAY)
+        doubt = not isinstance(self, OnImage)
+        self.assertEqual(("has lost more" in self.status_after_run().out, self.versions()[last] == "held"), (doubt, doubt))
+        self.assert_readable(self.due)
+        self.write(*range(100))
+        self.quiet(night + 2 * DAY)
+
     def server_lost(self, night):
         uuid, version = self.luns()["disk"]["uuid"], list(self.versions())[-1]
         self.lose_server(bare=True)
@@ -147,7 +171,7 @@ class Files(BackupTest):
 
     def test_nights(self):
         events = [self.quiet, self.tight, self.killed_before, self.killed_during, self.link_cut, self.destination_full, self.power_cut,
-                  self.bit_rot, self.resized, self.restored, self.server_lost, self.second_server]
+                  self.bit_rot, self.resized, self.restored, self.server_lost, self.second_server, self.rotated, self.trimmed]
         self.random.seed(os.getenv("HF_SEED", "1") + type(self).__name__)
         self.mount(self.repository, "128M")
         self.use_ssh()
@@ -172,6 +196,7 @@ class Files(BackupTest):
             if (night + 1) % len(events) == 0:
                 self.assert_all_good()
         self.assertLessEqual(list(self.versions().values()).count("ok"), 3 + 7 + 4)
+        self.assertLessEqual(list(self.versions().values()).count("held"), 3 + 1)
         for version in self.versions():
             self.assert_restores(version)
 

@@ -226,9 +226,17 @@ class Servers(WithVersion):
     def test_an_earlier_image_of_this_server(self):
         [path] = self.dir.glob("state/*.lineage")
         earlier = path.read_text()
-        self.backup()
+        for hours in 1, -2:
+            self.set_time(self.now + hours * 3600)
+            self.backup("--force")
+            self.forget_base()
+            path.write_text(earlier)
+            self.assert_stale()
+        self.set_time(self.now + DAY)
+        self.backup("--force")
         self.forget_base()
         path.write_text(earlier)
+        self.text("backup", "delete", "--force", "job", f"disk@{self.first}")
         self.assert_stale()
 
     def test_the_writer_is_not_refused(self):
@@ -330,6 +338,22 @@ class Rot(WithVersion):
         self.run_after(SCRUB_DAYS)
         self.assertEqual(self.versions()[older], "damaged")
 
+    def test_a_flipped_bit_in_the_hashes(self):
+        self.flip_entry(self.first, BLOCK // 8, 1)  # they follow the entries
+        self.backup()
+        self.assertEqual([w["kind"] for w in self.json("backup", "list")["warnings"]], ["damaged"])
+        for _ in range(2):
+            self.backup()
+        self.assertEqual(list(self.versions().values()), ["ok"] * 3)
+        self.assert_all_good()
+
+    def test_an_unreadable_position_postpones_nothing(self):
+        (self.repository / "disk/scrub").unlink()
+        self.assertEqual(self.run_after(1)["verified"], 0)
+        (self.repository / "disk/scrub").unlink()
+        (self.repository / "disk/scrub").mkdir()
+        self.assertEqual(self.run_after(1)["verified"], 40 * BLOCK)
+
     def test_healing_follows_no_wrong_entry(self):
         self.flip_entry(self.first, 3, BLOCK)
         self.fails("1 damaged block", "backup", "verify", "job")
@@ -389,6 +413,42 @@ class MinimumAge(WithVersion):
         self.backup()
         self.assertEqual(list(self.versions()), [second, self.newest])
 
+    def test_the_last_version_is_deleted_a_week_after_the_request(self):
+        def deleted(days):
+            os.utime(retired, (time.time() - days * DAY,) * 2)
+            return not self.holdfast("backup", "delete", "--force", self.to, f"disk@{self.newest}").status
+
+        retired = self.repository / "disk/retired"
+        self.age(self.first, 100)
+        retired.mkdir()
+        self.assertFalse(deleted(8))
+        retired.rmdir()
+        self.fails("until 1w after the first request", "backup", "delete", "--force", "job", f"disk@{self.first}")
+        self.assertFalse(deleted(6))
+        self.assertLess(retired.stat().st_mtime, time.time() - DAY)
+        self.backup()
+        self.assertFalse(retired.exists())
+        self.text("backup", "remove", "job")
+        self.text("lun", "delete", "--force", "disk")
+        self.age(self.newest, 100)
+        self.fails("after the first request", "backup", "delete", "--force", self.to, f"disk@{self.newest}")
+        self.assertTrue(deleted(8))
+        self.text("backup", "delete", "--force", self.to, f"disk@{self.first}")
+        self.assertEqual(self.versions(), {})
+
+    def test_a_schedule_that_it_cannot_sustain(self):
+        (self.repository / "second").mkdir()
+        for command in ("set", "job"), ("add", "second", "luns=disk", f"to={self.to}/second"):
+            self.assertIn("expected every=12m or more", self.refused(1, "refused", "backup", *command, "every=11m"))
+        self.text("backup", "set", "job", "every=12m")
+        self.text("status", "--check")
+        self.text("backup", "set", "--force", "job", "every=10m")
+        self.fails("keeps each version for 1w", "status", "--check")
+        super().authorize()
+        self.text("backup", "set", "job", "every=1m")
+        self.backup()
+        self.text("status", "--check")
+
     def test_a_young_version_with_a_damaged_manifest(self):
         self.backup()
         self.age(self.first, 100)
@@ -415,7 +475,7 @@ class MinimumAge(WithVersion):
     def test_a_directory_in_use_is_not_renamed(self):
         begin = {"op": "begin", "size": M, "previous": self.first, "uuid": self.luns()["disk"]["uuid"]}
         self.assertIn("another backup", serve(self, begin, {"op": "finish"}, begin | {"lun": "other"}))
-        self.assertEqual(os.listdir(self.repository), ["disk"])
+        self.assertEqual([path.name for path in self.repository.glob("[!.]*")], ["disk"])
 
     def test_a_directory_is_replaced_while_a_writer_waits(self):
         directory, trace = self.repository / "disk", self.dir / "trace"

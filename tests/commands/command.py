@@ -12,7 +12,7 @@ import sys
 import tempfile
 import unittest
 
-from fixture import BUILD, HANG_S, IQN, ISCSI_PORT, TARGET, Hosts, Program, soon
+from fixture import BUILD, HANG_S, IQN, ISCSI_PORT, TARGET, Hosts, Program, is_opening, soon
 
 __all__ = ["HANG_S", "IQN", "ISCSI_PORT", "PROGRAMS", "TARGET", "CommandTest", "GatewayTest", "main", "soon"]
 PROGRAMS = pathlib.Path(BUILD).resolve()
@@ -88,10 +88,18 @@ targets:
 
     def start_daemon(self):
         self.daemon.start()
-        soon(lambda: all(lun["state"] != "opening" for lun in self.luns().values()))
+        self.await_luns()
+
+    def await_luns(self):
+        """Until each LUN is open, or has a reason not to be. A start and a command wait only 5 s for that."""
+        soon(lambda: not any(map(is_opening, self.luns().values())))
 
     def end_daemon(self):
-        self.assertTrue(self.daemon.kill(), self.daemon.text()[-3000:])
+        process = self.daemon.process
+        if not self.daemon.kill():
+            log = self.daemon.text()
+            # The runner repeats lines with this word in its summary.
+            self.fail(f"{log[-3000:]}FAIL: the daemon ended with status {process.returncode} after {log[-300:]!r}")
         self.assertNotRegex(self.daemon.text(), "Sanitizer|runtime error")
 
     def hosts(self):
@@ -153,7 +161,8 @@ targets:
         """What a refused command must not change: the configuration, the LUNs, and the names of all files."""
         luns = {name: [lun[member] for member in ("target", "lun", "state", "size", "readonly")] for name, lun in self.luns().items()}
         # The mock Ceph replaces its files all the time. The daemon writes these in the background, after an earlier change or for hosts.
-        background = re.compile(r"/state/(applied\.yaml|cluster-|events\.|host-(luns|paths)|load-history|notified|shown-|lu-\w+\.writers)")
+        background = re.compile(r"/\.holdfast-config|"
+                                r"/state/(applied\.yaml|cluster-|events\.|host-(luns|paths)|load-history|notified|shown-|lu-\w+\.writers)")
         paths = [os.path.join(at, name) for at, dirs, files in os.walk(self.dir) if at != f"{self.dir}/ceph" for name in dirs + files]
         return self.config.read_text(), luns, sorted(path for path in paths if not background.search(path))
 

@@ -15,7 +15,7 @@ STRIDE = int(os.getenv("HF_STRIDE", "1"))
 DISK, KEY = {"lun": 0}, 0x11
 READ_KEYS = "5e000000000000100000"
 NO_STEP = {
-    "needs no daemon": ["init", "import tgt", "import lio", "doctor", "help", "complete", "backup serve"],
+    "needs no daemon": ["init", "recover", "import tgt", "import lio", "doctor", "help", "complete", "backup serve", "storage list"],
     "needs Pacemaker": [f"pair {word}" for word in "status switch maintenance take-over repair grow update".split()],  # pair_commands.py
     "replaces the daemon": ["upgrade"],  # daemon/upgrade.sh, mock/upgrade.sh
     "has another answer in each": ["can-stop"],  # redundancy.py
@@ -32,7 +32,7 @@ STEPS = [
     ("secret set c --generate --keep-previous", "retire"), ("secret retire c", "hosts"), ("host script a", "iscsiadm"),
     (f"target add {IQN}:more hosts=b", ""), ("target set more alias=second", ""), ("initiator allow more c", ""),
     ("target show more", "second"), ("host list", f"{IQN}:c"), ("target list", "more"), ("initiator deny more b", ""),
-    ("host paths a", "net"), ("host forget-paths b", "no paths"),
+    ("host paths a", "net"), ("host forget-paths b", "no paths"), ("host admit a", "No host"),
     (f"initiator forget --force more {IQN}:b", "0 LUN numbers"),
     ("lun add more one STORE:one size=1M", ""), ("lun add more two STORE:two size=1M", ""), ("lun set one iops=5000", ""),
     ("lun resize one 2M", ""), ("lun unmap one c", ""), ("lun map one c", ""), ("lun rename two second", ""), ("lun show one", "5000"),

@@ -102,7 +102,9 @@ WITHOUT_DAEMON = ("snapshot receive", "token ")  # it accesses no file for them
 # Commands that store nothing, and those that other tests interrupt.
 ELSEWHERE = re.compile(r".* (list|show|status|history|export|log|explain|base|script)|status|history|top|help|complete|doctor|import .*|"
                        r"session close|notify test|initiator forget|can-stop|host (forget-)?paths|"
+                       r"host admit|"  # admission.py
                        r"problem (ack|unack)|"  # problems.py
+                       r"recover|"  # recover_faults.py
                        r"cluster (convert|import)|"  # shared_config.py
                        r"backup (run|restore|delete|serve|verify|key)|"  # backup_faults.py
                        r"pair .*|"  # pair_commands.py
@@ -160,7 +162,7 @@ class OperationTest(CommandTest):
 
     def kill_daemon(self):
         if self.daemon.process and self.daemon.process.returncode is None:
-            os.killpg(self.daemon.process.pid, signal.SIGKILL)  # after a stall, an upgrade continues in a new process
+            os.killpg(self.daemon.pids[0], signal.SIGKILL)  # also if it has died, because its children may live
             self.daemon.process.wait()
         self.daemon.kill()
 
@@ -266,7 +268,8 @@ class OperationTest(CommandTest):
         """None while a job is held, which may have locked the list of snapshots."""
         if self.is_held():
             return None
-        soon(lambda: not self.request(cmd="job list")["jobs"] and all(lun["state"] != "opening" for lun in self.luns().values()))
+        soon(lambda: not self.request(cmd="job list")["jobs"])
+        self.await_luns()
         return self.observe()
 
     def is_held(self):
@@ -311,7 +314,7 @@ class Faults(OperationTest):
     def has_ended(self, operation, mode, code):
         if operation.command != "upgrade":
             return mode == "kill" and self.daemon.process.wait(HANG_S) == -signal.SIGKILL
-        if mode == "fail" and code == "unreachable":
+        if mode != "kill" and code == "unreachable":
             # Only the new program may give up, and systemd starts it again.
             self.assertIn("event=upgrade program=", self.daemon.text())
             return True
@@ -337,7 +340,7 @@ class Faults(OperationTest):
                 # These commands open the LUN again, and it is not served before its files in state_dir have been read.
                 reopens = operation.command == "upgrade" or (operation.command, code) == (f"lun adopt {name}", "timeout")
                 self.assertTrue(state == "failed" or not operation.serves or name not in ("disk", "other")
-                                or reopens and state == "unfit" and ".rollback" in injector.hit(), (name, state))
+                                or reopens and state == "unfit" and re.search(r"\.(rollback|writers)", injector.hit()), (name, state))
             state = self.settled()
             self.check_host(operation.serves and not operation.repairs)
             if not code:

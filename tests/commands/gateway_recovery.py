@@ -39,6 +39,18 @@ class Copies(ClusterTest):
     def await_reopening(self):
         self.pass_time_until(lambda: list(self.ceph.glob("holdfast.hv%*.state")) and self.owner.luns()["disk"]["state"] == "ready")
 
+    def test_an_unreadable_copy_is_not_replaced(self):
+        self.await_copies()
+        copy = copy_of(self.owner)
+        copy.unlink()
+        copy.symlink_to(copy.name)
+        self.owner.text("lun", "set", "disk", "iops=5000")
+        soon(lambda: "Too many levels" in str(self.owner.status()["warnings"]))
+        self.assertTrue(copy.is_symlink())
+        copy.unlink()
+        self.owner.text("lun", "set", "disk", "iops=6000")
+        self.await_copies()
+
     def restore(self, gateway):
         soon(lambda: "shared_config_lost" in kinds(gateway) and gateway.status()["state"] == "joined")
         return gateway.holdfast("cluster", "import", "-", stdin=gateway.text("cluster", "export"))

@@ -81,6 +81,8 @@ class History(TwoNetworks, CommandTest):
         self.text("lun", "online", "disk")
         soon(lambda: "lun_offline" in self.events("end"))
         self.assertEqual(self.events("begin").count("lun_offline"), 2)
+        disk, quorum, ended = [e["problem"] for e in self.json("history")["events"] if e["kind"] == "lun_offline"]
+        self.assertTrue(ended == disk != quorum)
         self.assertEqual(self.events("incident"), [])
         self.assertRegex(self.text("history"), "(?s) start .* config +lun disk: .* upgrade .* stop .* start .* end +disk: ")
         self.assertEqual(self.text("history", "--since", "2099-01-01 00:00"), "no events\n")
@@ -99,6 +101,14 @@ class History(TwoNetworks, CommandTest):
         self.text("lun", "set", "disk", "snapshots.reserve=0", "snapshots.before=false")
         self.holdfast("snapshot", "create", "disk", "monday")
         soon(lambda: self.events("job") == ["snapshot create"])
+        self.text("lun", "set", "disk", "snapshots.before=true")
+        self.text("snapshot", "create", "disk", "tuesday")
+        self.text("snapshot", "clone", "--force", "disk@tuesday", "copy")
+        soon(lambda: len(self.events("job")) == 2)
+        jobs = [e for e in self.json("history")["events"] if e["event"] == "job"]
+        self.assertEqual([job["level"] for job in jobs], ["warning", None])
+        for job in jobs:
+            self.assertTrue("2020" < job["started"] <= job["time"], job)
 
     def test_crash_loop_and_mail_outage(self):
         (self.dir / "down").touch()
@@ -187,6 +197,20 @@ class History(TwoNetworks, CommandTest):
 
     def test_journal_hangs(self):
         self.alert_despite(HOLD)
+
+    def test_upgrade_while_the_journal_hangs(self):
+        """The daemon continues in a new process, which the fixture must follow."""
+        old = self.daemon.process.pid
+        self.stored("events.0", '"start"')
+        self.injector.arm(HOLD, 1, "pwrite events.")
+        self.text("lun", "offline", "disk")
+        soon(self.injector.hit)
+        new = self.json("upgrade")["pid"]
+        self.assertNotEqual(new, old)
+        self.assertEqual(self.daemon.process.pid, new)
+        soon(lambda: self.events("upgrade"))
+        self.stop()
+        self.start_daemon()
 
     def test_journal_fails(self):
         self.alert_despite(FAIL)

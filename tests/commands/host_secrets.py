@@ -308,6 +308,9 @@ class LinuxScript(CommandTest):
         self.assertEqual(self.json("host", "script", "iqn.1991-05.com.microsoft:hv9", "platform=kvm")["extension"], "sh")
 
     def test_a_portal_on_all_addresses(self):
+        plain, needless = (self.holdfast("host", "script", "a", *keys) for keys in ([], ["address=192.0.2.1"]))
+        self.assertEqual((plain.err, needless.status, "192.0.2.1" in needless.out), ("", 0, False))
+        self.assertIn("the address is ignored", needless.err)
         for listen, portal in ("0.0.0.0", "192.0.2.1"), ("[::]", "[2001:db8::1]"):
             self.assertTrue(self.daemon.kill())
             self.config.write_text(self.configuration().replace("127.0.0.1", listen))

@@ -74,14 +74,17 @@ class Gateways(ClusterTest):
         gateway = NewGateway(self, 1, "")
         self.assertEqual(gateway.init(*NEW).status, 0)
         gateway.start()
-        for command in "lun add data more size=1M", f"host add b={IQN}:b", "portal add 127.0.0.99/8":
+        for command in "lun add data more size=1M", f"host add b={IQN}:b":
             gateway.text(*command.split())
+        gateway.await_luns()
         first, added = (gateway.json("lun", "show", name)["luns"][0]["settings"] for name in ("vms", "more"))
         self.assertEqual(added, first | {"lun": 1, "name": "more", "image": "hv-more"})
-        self.assertIn(f"127.0.0.99:{ISCSI_PORT},102", gateway.text("host", "script", "b"))
         self.assertIn("NAME=IQN", gateway.refused(2, "bad_argument", "host", "add", "kvm3.example.com"))
         gateway.text("lun", "add", "data", "other", "image=hv-taken", "size=1M", *(f"{key}={first[key]}" for key in ("pool", "ceph_conf")))
         self.assertIn("/hv-taken-2\n", gateway.text("lun", "add", "data", "taken", "size=1M"))
+        # Last, because a new portal group makes the gateway reopen its LUNs in the background.
+        gateway.text("portal", "add", "127.0.0.99/8")
+        self.assertIn(f"127.0.0.99:{ISCSI_PORT},102", gateway.text("host", "script", "b"))
 
 
 if __name__ == "__main__":

@@ -30,7 +30,11 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-enum mode { OFF, FAIL, KILL, HOLD };
+/*
+ * LOOKUP is FAIL for the calls of ON_LOOKUP, which the first three modes do not count. DENY fails
+ * those, and all other calls that only read, with EACCES.
+ */
+enum mode { OFF, FAIL, KILL, HOLD, LOOKUP, DENY };
 
 /* The layout is repeated in injector.py. */
 static struct control {
@@ -124,7 +128,7 @@ static bool repeats_kill(bool reads)
 }
 
 /* Returns whether the call is to fail. path: NULL if it concerns no file. */
-static bool inject_call(const char *function, const char *path, bool reads)
+static bool count_call(const char *function, const char *path, bool reads)
 {
 	/* The history is written in the background, also for earlier commands. */
 	if (path && strstr(path, "/events.") && control && !strstr(control->only, "events."))
@@ -137,13 +141,19 @@ static bool inject_call(const char *function, const char *path, bool reads)
 	(void)snprintf(control->hit, sizeof(control->hit), "%s %s", function, path ?: "");
 	if (control->mode == KILL)
 		kill(getpid(), SIGKILL);
-	if (control->mode == FAIL) {
-		errno = EIO;
+	if (control->mode != HOLD) {
+		errno = control->mode == DENY ? EACCES : EIO;
 		return true;
 	}
 	while (control->holding)
 		usleep(1000);
 	return false;
+}
+
+static bool inject_call(const char *function, const char *path, bool reads)
+{
+	return control && control->mode != LOOKUP && (reads || control->mode != DENY) &&
+	       count_call(function, path, reads);
 }
 
 static bool inject(const char *function, const char *path)
@@ -158,17 +168,33 @@ bool injector_fails(const char *function, const char *object)
 	return inject(function, object);
 }
 
-static bool inject_fd(const char *function, int fd)
-{
-	char link[32], path[PATH_MAX] = "";
+#define REAL(name) ((__typeof__(&(name)))dlsym(RTLD_NEXT, #name))
 
-	if (!control || control->mode == OFF || fd <= STDERR_FILENO)
-		return false;
+/* path must be zeroed. */
+static bool path_of_fd(int fd, char path[PATH_MAX])
+{
+	char link[32];
+
 	(void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-	return readlink(link, path, sizeof(path) - 1) > 0 && *path == '/' && inject(function, path);
+	return fd > STDERR_FILENO && REAL(readlink)(link, path, PATH_MAX - 1) > 0 && *path == '/';
 }
 
-#define REAL(name) ((__typeof__(&(name)))dlsym(RTLD_NEXT, #name))
+static bool inject_fd(const char *function, int fd)
+{
+	char path[PATH_MAX] = "";
+
+	return control && control->mode != OFF && path_of_fd(fd, path) && inject(function, path);
+}
+
+/* A name in an open directory counts under the path of that. */
+static bool inject_lookup(const char *function, int dir, const char *name)
+{
+	char path[PATH_MAX] = "";
+
+	return control && control->mode >= LOOKUP && (dir == AT_FDCWD || path_of_fd(dir, path)) &&
+	       count_call(function, *path ? path : name, true);
+}
+
 /* NOLINTBEGIN(bugprone-macro-parentheses, readability-inconsistent-declaration-parameter-name) */
 #define WRAP(type, name, parameters, arguments, fails, failure)    \
 	type name parameters                                       \
@@ -179,6 +205,8 @@ static bool inject_fd(const char *function, int fd)
 	WRAP(type, name, parameters, arguments, inject(#name, path), -1)
 #define ON_FD(type, name, parameters, arguments) \
 	WRAP(type, name, parameters, arguments, inject_fd(#name, fd), -1)
+#define ON_LOOKUP(type, name, parameters, arguments, dir, failure) \
+	WRAP(type, name, parameters, arguments, inject_lookup(#name, dir, path), failure)
 
 int open(const char *path, int flags, ...)
 {
@@ -226,6 +254,26 @@ ON_PATH(int, setxattr,
 WRAP(FILE *, fopen, (const char *path, const char *how), (path, how),
      inject_call("fopen", path, !strpbrk(how, "wa+")), NULL)
 WRAP(DIR *, opendir, (const char *path), (path), inject("opendir", path), NULL)
+
+ON_LOOKUP(int, access, (const char *path, int mode), (path, mode), AT_FDCWD, -1)
+ON_LOOKUP(int, faccessat, (int dir, const char *path, int mode, int flags),
+	  (dir, path, mode, flags), dir, -1)
+ON_LOOKUP(int, statx, (int dir, const char *path, int flags, unsigned mask, struct statx *sx),
+	  (dir, path, flags, mask, sx), dir, -1)
+ON_LOOKUP(char *, realpath, (const char *path, char *real), (path, real), AT_FDCWD, NULL)
+ON_LOOKUP(ssize_t, readlink, (const char *path, char *text, size_t size), (path, text, size),
+	  AT_FDCWD, -1)
+ON_LOOKUP(ssize_t, readlinkat, (int dir, const char *path, char *text, size_t size),
+	  (dir, path, text, size), dir, -1)
+ON_LOOKUP(ssize_t, lgetxattr, (const char *path, const char *name, void *value, size_t size),
+	  (path, name, value, size), AT_FDCWD, -1)
+ON_LOOKUP(int, scandir,
+	  (const char *path, struct dirent ***all, int (*filter)(const struct dirent *),
+	   int (*order)(const struct dirent **, const struct dirent **)),
+	  (path, all, filter, order), AT_FDCWD, -1)
+/* Only the first entry counts, where an error hides the most. */
+WRAP(struct dirent *, readdir, (DIR * dir), (dir),
+     !telldir(dir) && inject_lookup("readdir", dirfd(dir), ""), NULL)
 
 ON_FD(ssize_t, read, (int fd, void *buf, size_t n), (fd, buf, n))
 ON_FD(ssize_t, pread, (int fd, void *buf, size_t n, off_t at), (fd, buf, n, at))

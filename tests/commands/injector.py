@@ -8,29 +8,30 @@ import zlib
 
 from command import PROGRAMS
 
-OFF, FAIL, KILL, HOLD = range(4)
-MODES = {"fail": FAIL, "kill": KILL}
+OFF, FAIL, KILL, HOLD, LOOKUP, DENY = range(6)
+MODES = {"fail": FAIL, "kill": KILL, "lookup": LOOKUP, "deny": DENY}
 STRIDE = int(os.getenv("HF_STRIDE", "1"))
 # With these codes a command says that it does not know the outcome, or that the change stays without its full effect.
 UNDECIDED = {"killed", "unreachable", "timeout", "unfinished"}
 
 
-def sweep(name, victims, try_fault, modes=tuple(MODES)):
-    """Calls try_fault(victim, "fail" or "kill", N) for rising N, until it returns False because there are fewer calls.
+def sweep(name, victims, try_fault, modes=None):
+    """Calls try_fault(victim, mode, N) for rising N, until it returns False because there are fewer calls.
 
-    Fails if a victim makes no call at all.
-    HF_STRIDE=K tries only each Kth N. HF_CASE="daemon kill 17" tries one.
+    Fails if a victim makes no call at all. It need not make a lookup.
+    HF_STRIDE=K tries only each Kth N, and no lookups. HF_MODES=lookup tries only those. HF_CASE="daemon kill 17" tries one.
     """
     if case := os.getenv("HF_CASE"):
         victim, mode, nth = case.split()
         assert try_fault(victim, mode, int(nth)), "there are fewer calls"
         return
+    modes = modes or os.getenv("HF_MODES", "fail kill lookup" if STRIDE == 1 else "fail kill").split()
     for victim, mode in itertools.product(victims, modes):
         # The commands share most of their calls, so each begins at another one.
         first = nth = 1 + zlib.crc32(f"{name} {MODES[mode]}".encode()) % STRIDE
         while try_fault(victim, mode, nth):
             nth += STRIDE
-        assert nth > first or try_fault(victim, mode, 1), f"{name}: no fault was injected: {victim} {mode}"
+        assert nth > first or try_fault(victim, mode, 1) or mode == "lookup", f"{name}: no fault was injected: {victim} {mode}"
 
 
 class Injector:

@@ -44,7 +44,7 @@ class EveryCommand:
 
     def check_commands(self, of_gateways):
         commands = [(name, self.valid_line(name, words, options), options) for name, words, options in self.commands()
-                    if name.startswith("cluster ") == of_gateways and not name.startswith("pair ")]  # see pair_commands.py
+                    if name.startswith("cluster ") == of_gateways and not name.startswith(("pair ", "recover"))]  # see their own tests
         self.assertTrue(commands)
         for name, line, options in commands:
             if name == "snapshot rollback":

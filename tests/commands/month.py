@@ -14,7 +14,8 @@ from month_rules import beyond_limits, explained, regressions
 PREVIOUS_RELEASE, PREVIOUS_COMMIT = "0.5.0", "89ed5519"
 # The month must find these in that release. An upgrade does not end the first ones: its files keep their extent size hint.
 INHERITED_FAULTS = {"space per byte written to csv", "space per byte written to thin"}
-PREVIOUS_FAULTS = INHERITED_FAULTS | {"reactors without a data session", "sync calls per write to volume", "TASK SET FULL from csv"}
+PREVIOUS_FAULTS = INHERITED_FAULTS | {"reactors without a data session", "sync calls per write to volume", "TASK SET FULL from csv",
+                                      "refused backup run"}
 HALVES = DAYS[:len(DAYS) // 2], DAYS[len(DAYS) // 2:]
 
 

@@ -35,11 +35,15 @@ CALENDAR = [  # hour, event, days
     (12, "measure_files", DAYS),
     (14, "deep_reads", DAYS),
     (16, "manual_snapshot", (9, 23)),
+    (17, "swap_usb_disk", DAYS[2::3]),
+    (18, "undo_installation", (7, 22)),
+    (18, "reuse_name", (10, 25)),
     (20, "rolling_reboot", (9, 23)),
     (21, "roll_back", (30,)),
     (22, "recover_files", (14, 30)),
     (23, "verify_disks", (30,)),
 ]
+VM = "vm-100-disk-0"
 # These describe the load of the machine that runs the test.
 LATENCY_PROBLEMS = ("lun_slow", "lun_hung", "witness_slow")
 
@@ -88,6 +92,7 @@ class Month(ReferenceServer):
         self.await_snapshots()
         self.add_backup_job()
         poll(self.backup_has_ended)
+        self.add_usb_job()
         # The command that would thaw guests holds a backup after its instant, so that the same writes always meet its snapshot.
         self.text("lun", "set", "volume", f"snapshots.after=touch {self.dir}/instant; flock {self.dir}/hold true", "snapshots.timeout=1h")
         self.hold = self.enterContext(open(self.dir / "hold", "wb"))
@@ -240,7 +245,73 @@ class Month(ReferenceServer):
         self.save()
         poll(lambda: all(map(ended, FILES)) and self.idle())
 
+    # ---- a second job, for a machine's disk, to two USB disks in turn
+
+    def add_usb_job(self):
+        self.text("target", "add", f"{IQN}:machines", "hosts=recovery")
+        self.create_machine()
+        self.usb_disks = [self.dir / "drives" / name for name in ("usb1", "usb2")]
+        for disk in self.usb_disks:
+            disk.mkdir()
+        self.mount("usb", "--bind", self.usb_disks[0])
+        self.text("backup", "add", "usb", "targets=machines", f"to={self.dir}/usb", "manual=on", "every=1w")
+        self.usb_backup()
+        self.swap_usb_disk("--force")  # without the warning about an empty destination
+
+    def create_machine(self):
+        self.text("lun", "add", "machines", VM, "size=1M")
+        self.fill_machine(M // 4)
+
+    def machine_file(self):
+        return pathlib.Path(self.luns()[VM]["path"])
+
+    def fill_machine(self, length):
+        """Its data depends on its identity, and grows with the length."""
+        path, data = self.machine_file(), self.luns()[VM]["uuid"].encode()[:32] * (length // 32)
+        self.text("lun", "offline", VM)
+        with open(path, "r+b") as file:
+            file.write(data)
+        self.text("lun", "online", VM)
+
+    def usb_backup(self, *flags):
+        """Returns the version and its data. A refusal counts once, because the administrator overrides it."""
+        if not self.attempt("backup", "run", "usb", *flags):
+            self.text("backup", "run", "--force", "usb")
+        version = self.json("backup", "list", "usb", VM)["versions"][-1]["name"], self.machine_file().read_bytes()
+        self.verify_usb(*version, "ok")
+        return version
+
+    def verify_usb(self, name, data, state):
+        self.assertEqual(self.json("backup", "list", "usb", f"{VM}@{name}")["versions"][0]["state"], state)
+        run("qemu-img", "convert", self.dir / f"usb/{VM}/{name}.qcow2", self.dir / "converted")
+        assert (self.dir / "converted").read_bytes() == data, f"{VM}@{name} is wrong"
+
     # ---- events
+
+    def swap_usb_disk(self, *flags):
+        self.usb_disks.reverse()
+        run("umount", "--lazy", self.dir / "usb")
+        run("mount", "--bind", self.usb_disks[0], self.dir / "usb")
+        self.usb_backup(*flags)
+
+    def undo_installation(self):
+        """A rollback to a quarter of the data."""
+        self.text("snapshot", "create", VM, "fresh")
+        self.fill_machine(M)
+        installed = self.usb_backup()
+        self.text("lun", "offline", VM)
+        self.text("snapshot", "rollback", "--force", "--no-snapshot", f"{VM}@fresh")
+        self.text("lun", "online", VM)
+        self.text("snapshot", "delete", f"{VM}@fresh")
+        self.usb_backup()
+        self.verify_usb(*installed, "held")
+
+    def reuse_name(self):
+        deleted = self.usb_backup()
+        self.text("lun", "delete", "--force", VM)
+        self.create_machine()
+        self.usb_backup()
+        self.verify_usb(*deleted, "held")
 
     def nightly_backup(self):
         """Hosts overwrite blocks that it has yet to read."""

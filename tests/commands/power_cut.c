@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -49,11 +50,18 @@ static ssize_t report_write(int fd, off_t at, ssize_t written, bool durable)
 	return written;
 }
 
+/*
+ * The daemon's threads for the configuration copy run at any time, and their syncs of a directory
+ * would hide one that a command lacks.
+ */
+static __thread bool writes_copy;
+
 static void report_unlink(int dir, const char *path)
 {
 	const int saved = errno;
 	const int fd = (int)syscall(SYS_openat, dir, path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 
+	writes_copy |= strstr(path, "/.holdfast-config") && gettid() != getpid();
 	if (fd >= 0) {
 		report("unlink", fd, 0, 0);
 		close(fd);
@@ -65,7 +73,8 @@ static void report_unlink(int dir, const char *path)
 /* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name) */
 int fsync(int fd)
 {
-	report("sync", fd, 0, 0);
+	if (!writes_copy)
+		report("sync", fd, 0, 0);
 	return REAL(fsync)(fd);
 }
 

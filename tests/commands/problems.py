@@ -73,6 +73,7 @@ class Problems(CommandTest):
 
     def test_deleted_state_dir(self):
         soon((self.dir / "state/applied.yaml").exists)
+        soon(lambda: self.json("status")["config_copy"]["current"])
         shutil.rmtree(self.dir / "state")
         self.agree("critical", "state_dir_deleted")
         self.assertIn("no: state_dir ", self.holdfast("can-stop").out)

@@ -9,6 +9,7 @@ import socket
 import subprocess
 import unittest
 
+import admission
 import backup_fixture
 import deployment_fixture
 import pair_commands
@@ -22,7 +23,7 @@ def kinds_in_c():
     """A repair is a string that begins with a program. A source that cannot be parsed here yields a name that no test has."""
     for file in (file for folder in ("base", "control", "health", "live") for file in pathlib.Path("target", folder).glob("*.c")):
         source = re.sub(r'"\s+"', "", re.sub(r"(?s)/\* .*?\*/", "", file.read_text()))
-        for command in re.finditer(r'"(holdfast|systemctl) [^"]*"', source):
+        for command in re.finditer(r'"(holdfast|systemctl) [^"]+"', source):
             before = source[:command.start()]
             row = re.match(r'"?(\w*)', before.rpartition("{ ")[2])[1]
             call = re.findall(r'"(\w+)"', before.rpartition("warn(list,")[2].partition(",")[0])
@@ -81,6 +82,10 @@ class Server(Repair, CommandTest):
         """Such a disk has no warning, however full the file system is."""
         path.write_bytes(b"\1" * (1 << 20))
         return path
+
+    def test_host_waiting(self):
+        admission.restart_with(self, {"a": "waiting"})
+        self.repair()
 
     @contextlib.contextmanager
     def failing_disk(self):
@@ -159,6 +164,12 @@ class Server(Repair, CommandTest):
         self.holdfast("backup", "run", "job")
         (self.dir / "backups").unlink()
         (self.dir / "away").rename(self.dir / "backups")
+        self.repair()
+        self.text("lun", "add", "kvm", "log", f"path={self.dir}/log.img", "size=1M", "snapshots.before=false")
+        self.text("backup", "set", "job", "luns=disk,log")
+        self.holdfast("backup", "run", "job")
+        self.text("lun", "set", "log", "snapshots.before=")
+        self.assertEqual(self.problem()["subject"], "job/log")
         self.repair()
 
 

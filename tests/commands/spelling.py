@@ -141,6 +141,11 @@ class Imports(CommandTest):
         for start in "[", '{"targets":':
             self.assertRegex("\n".join(self.imported("lio", start * self.N)), r"\Asource:1: column \d+: .* more than 2048 deep .*\Z")
 
+    def test_a_file_of_lio_is_not_one_of_tgt(self):
+        for indent in None, 2:
+            said, = self.imported("tgt", json.dumps({"storage_objects": [], "targets": []}, indent=indent))
+            self.assertIn("'holdfast import lio'", said)
+
     def test_many_errors(self):
         said = self.imported("tgt", "</target>\n" * self.N)
         self.assertEqual(said[100:], ["more than 100 errors; the others are not shown"])

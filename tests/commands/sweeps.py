@@ -35,13 +35,14 @@ class Faults(unittest.TestCase):
         for stride in 1, 1000:
             self.assertRaisesRegex(AssertionError, "no fault was injected: b", self.injected, {"a": 1, "b": 0}, stride)
 
-    def test_only_kills_between_two_reads_are_left_out(self):
+    def test_the_calls_of_each_mode(self):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         faults = injector.Injector(root / "faults")
         script = (f"import ctypes, os; c = ctypes.CDLL(None); b = ctypes.create_string_buffer(512); p = b'{root}/file'\n"
                   "c.stat(p, b); c.lstat(p, b); c.open(p, os.O_CREAT, 0o600); c.open(p, 0); c.fopen(p, b'r'); c.fopen(p, b'w')\n"
-                  "c.unlink(p); c.stat(p, b); c.lstat(p, b)")
-        hits = {"fail": [], "kill": []}
+                  "c.unlink(p); c.stat(p, b); c.lstat(p, b); c.access(p, 0); c.realpath(p, None)\n"
+                  "c.opendir.restype = ctypes.c_void_p; d = ctypes.c_void_p(c.opendir(p[:-4])); d and (c.readdir(d), c.readdir(d))")
+        hits = {mode: [] for mode in injector.MODES}
 
         def try_fault(victim, mode, nth):
             faults.arm(injector.MODES[mode], nth)
@@ -50,7 +51,10 @@ class Faults(unittest.TestCase):
             return faults.hit()
 
         injector.sweep("name", ["command"], try_fault)
-        self.assertEqual(hits, {"fail": "stat lstat open open fopen fopen unlink stat lstat".split(),
+        injector.sweep("name", ["command"], try_fault, ["deny"])
+        self.assertEqual(hits, {"fail": "stat lstat open open fopen fopen unlink stat lstat opendir".split(),
+                                "lookup": "access realpath readdir".split(),
+                                "deny": "stat lstat open fopen stat lstat access realpath opendir readdir".split(),
                                 "kill": "stat open open fopen unlink stat".split()})
 
 

@@ -17,6 +17,7 @@ SERVER = {
     "session list": ["TARGET, INITIATOR, ISID, TSIH, PORTAL, GROUP, PEER, REACTOR, SINCE, DIGESTS, COMMANDS, READ, WRITTEN, TASKS, OLDEST"],
     "lun list": ["TARGET, LUN, NAME, TYPE, SIZE, BLOCK, STATE, ENGINE, HOME, CACHE, THIN, READONLY, SESSIONS, TASKS, OLDEST, +LATENCY, "
                  "+99 %, +LEFT, READ, WRITTEN, +COPIED, +REFUSED, CONFLICTS, PR, KEYS, +MAX IOPS, +MAX BANDWIDTH, +BACKING STORE"],
+    "lun list --brief": ["TARGET, LUN, NAME, SIZE, STATE"],
     "lun show disk": ["ACL, AS LUN, READONLY"],
     "lun set --dry-run disk iops=1000": ["CHANGE, WHAT, NAME, TARGET, LUN, KEYS"],
     "snapshot list": ["LUN, SNAPSHOT, TIME, STATE, METHOD, SIZE, USED, PATH"],
@@ -39,6 +40,7 @@ PRUNED = {"pr prune --dry-run disk": ["KEY, HOLDER, INITIATOR, ISID, GROUP, NOT 
 LOAD = {"history --load": ["TIME, IOPS, READ/S, WRITTEN/S, LATENCY, WORST, USED, LUN, HOST, GAP",
                            "LUN, IOPS, READ/S, WRITTEN/S, LATENCY, WORST, USED", "HOST, IOPS, READ/S, WRITTEN/S, LATENCY"]}  # in load.py
 JOBS = {"job list": ["JOB, KIND, LUNS, SNAPSHOT, CLONE, STARTED, DONE, TOTAL"]}  # jobs.py has it printed
+STORAGE = {"storage list": ["NAME, TYPE, SIZE, FREE, SYSTEM, PATH"]}  # storage.py has it printed
 GATEWAY = {"cluster status": ["GATEWAY, STATE, SINCE, LUNS, GROUPS, HOST, +TAKEOVER", "LUN, GATEWAY, MOVES TO, SIZE"]}
 
 
@@ -95,7 +97,7 @@ class Server(Tables, CommandTest):
         self.check(PRUNED)
 
     def test_no_table_is_left_out(self):
-        groups = SERVER, CLOSED, PRUNED, LOAD, JOBS, GATEWAY
+        groups = SERVER, CLOSED, PRUNED, LOAD, JOBS, STORAGE, GATEWAY
         pinned = {table.replace("+", "") for group in groups for tables in group.values() for table in tables}
         found = {", ".join(re.findall(r'{ "([^"]+)"', columns)) for path in pathlib.Path("target").rglob("cli_*.c")
                  for columns in re.findall(r"struct cli_column \w+\[\] = {(.*?)};", path.read_text(), re.S)}

@@ -54,7 +54,7 @@ only_keep() {
 	local uuid
 	uuid=$(field keep uuid | tr -d -)
 	{
-		find "$DATA" -mindepth 1 ! -name keep.img
+		find "$DATA" -mindepth 1 ! -name keep.img ! -name '.holdfast-config*'
 		find "$D/state" -name 'lu-*' ! -name "lu-$uuid.*" ! -name '*.uuid'
 		grep -L "$uuid" "$D"/state/lu-*.uuid
 		find "$D/state" -path '*/deleting/*'
@@ -124,7 +124,7 @@ deleting() {
 	step "and finds the new disk there" reads "$s" "$number" 00
 }
 
-# As "Move to another server" of docs/operate.md: each file gets another inode.
+# A move with the same host name: each file gets another inode.
 move_server() {
 	finish TERM
 	for dir in "$DATA" "$D/state"; do

@@ -107,6 +107,7 @@ END
 ok "it starts with its state there" start "$D/b.yaml"
 hosts_start
 ok "a session" told "open 1" open $IQN:memory $IQN:n1 1
+set_up soon copy_is_current
 freeze
 hosts_stop	# its logout adds a record
 logs event=logout

@@ -141,6 +141,7 @@ cell() {
 	list=$(IFS=,; echo "$*")
 	[[ " ${HUNG_CELLS:-$name} " = *" $name "* ]] || return 0
 	kill -0 "$daemon" 2> /dev/null || { ok "$name: the daemon lives" false; return; }
+	set_up soon copy_is_current	# its sync would be a commit that hangs
 	if [ "$target" != many ]; then	# half of it is in the page cache; most other reads go to the disk
 		sync -f "$D/ext4" "$D/xfs"	# what the last cell has left
 		uncache "$D"/{ext4,xfs}/poke "${luns[$1]}"

@@ -340,6 +340,7 @@ END
 	ok "three sessions" enter
 	ok "n1 registers" told "status 00" register 0 0 0x1
 	ok "its history is begun" last csv '.seq == 1'
+	ok "no copy is left to free space later" soon copy_has "$D/full/state" '.luns[0].registered | length > 0'
 	dd if=/dev/zero of="$D/full/fill" bs=64k 2> /dev/null
 	: 2> /dev/null > "$D/full/x" && dd if=/dev/zero of="$D/full/x" bs=1 count=1 2> /dev/null
 	ok "the file system is full" [ $? != 0 ]

@@ -148,6 +148,7 @@ hf --json snapshot list copied
 count=$(jq '.luns[0].snapshots | length' "$out")
 blocked() { grep -qsE 'percpu_rwsem_wait|sb_start_write' /proc/"$daemon"/task/*/wchan; }
 # The first write to the LUN's file waits for the thaw. It is the only one that is made.
+set_up soon copy_is_current
 freeze
 timeout 90 "$D/holdfast" --socket "$S" snapshot rollback copied@old --force > /dev/null 2>&1 &
 storm=$!

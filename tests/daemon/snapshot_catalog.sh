@@ -77,7 +77,7 @@ delete() { local name; for name; do hf snapshot delete "$name"; [ "$rc" = 0 ] ||
 listed() { hf --json snapshot list "$1"; json ".luns[0] | $2"; }	# LUN FILTER
 names() { listed "$1" "[.snapshots[].name] | join(\" \") == \"${*:2}\""; }
 whole() { cmp -s "$D/expected/$1@$2" "$D/data/$1.img.snapshots/$2.img"; }
-files() { [ "$(find "$1" -mindepth 1 -printf '%f\n' 2> /dev/null | LC_ALL=C sort | xargs)" = "${*:2}" ]; }
+files() { [ "$(find "$1" -mindepth 1 ! -name '.holdfast-config*' -printf '%f\n' 2> /dev/null | LC_ALL=C sort | xargs)" = "${*:2}" ]; }
 hooks() { [ "$(xargs < "$D/hooks")" = "$*" ] && : > "$D/hooks"; }
 no_commit_file() { ! compgen -G "$D/state/*.commit" > /dev/null; }
 failed_with() { [ "$rc" != 0 ] && grep -qF -- "$1" "$err"; }
@@ -353,7 +353,7 @@ part_upgrade() {
 	other=$!
 	ok "makes an upgrade wait, which refuses new jobs" soon refuses_jobs
 	release
-	ok "it completes" eval 'client_succeeds && wait "$other" && whole a s3 && exact a s2 s3 1'
+	ok "it completes" eval 'client_succeeds && wait "$other" && follow_upgrade && whole a s3 && exact a s2 s3 1'
 
 	request '{"cmd": "snapshot create", "luns": ["b"], "snapshot": "polled"}'
 	job=$(jq .result.job "$out")

@@ -58,7 +58,7 @@ names() {
 }
 path_of() { hf --json snapshot list "$1" && jq -r ".luns[0].snapshots[] | select(.name == \"$2\").path" < "$out"; }
 idle() { hf --json lun list "$1" && json '.luns[0].snapshots.running == false'; }
-files() { find "$D/data" | sort; }
+files() { find "$D/data" ! -name '.holdfast-config*' | sort; }
 remember() { files > "$D/files" && cp "$F" "$D/config"; }
 unchanged() { files | cmp -s - "$D/files" && cmp -s "$F" "$D/config"; }
 metrics() { curl -fsS -m 120 "http://127.0.0.1:$web/metrics" > "$out"; }

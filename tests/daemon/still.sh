@@ -215,6 +215,7 @@ ok "its disk is served" soon asks '.luns[0].state == "ready"' lun list
 hosts_start
 ok "a session" told "open 1" open $IQN:data $IQN:n1 1
 ok "writes" told "status 00" write 0 0 4096
+set_up soon copy_is_current
 freeze
 hosts_stop	# its logout adds a record, which hangs
 ok "SIGTERM ends it while the file system stands still" ends "the file system of state_dir"

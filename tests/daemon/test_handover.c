@@ -872,12 +872,12 @@ static void test_other_portals(void)
 static unsigned story_count(const char *text)
 {
 	json_t *answer = ask("{\"cmd\": \"witness log\", \"lun\": \"w\"}");
-	char *story = json_dumps(answer, JSON_COMPACT);
+	json_t *luns = json_object_get(json_object_get(answer, "result"), "luns"), *entry;
 	unsigned n = 0;
+	size_t i;
 
-	for (const char *p = story; (p = strstr(p, text)); p++)
-		n++;
-	free(story);
+	json_array_foreach(json_object_get(json_array_get(luns, 0), "entries"), i, entry)
+		n += strstr(json_string_value(json_object_get(entry, "text")), text) != NULL;
 	json_decref(answer);
 	return n;
 }

@@ -515,6 +515,22 @@ static void lasting(json_t *o)
 		lasting(v);
 }
 
+/* The copy of the configuration follows in the background, and each one has a new generation. */
+static json_t *status_with_current_copy(void)
+{
+	for (unsigned ms = 0;; ms += 20) {
+		json_t *status = ask("{\"cmd\":\"status\"}");
+		json_t *copy = json_object_get(json_object_get(status, "result"), "config_copy");
+
+		json_object_del(copy, "generation");
+		if (json_is_true(json_object_get(copy, "current")))
+			return status;
+		json_decref(status);
+		CU_ASSERT_FATAL(ms < 120000);
+		usleep(20000);
+	}
+}
+
 static json_t *seen(void)
 {
 	json_t *all = json_object();
@@ -522,7 +538,7 @@ static json_t *seen(void)
 	json_object_set_new(all, "first", seen_by(hosts[0].w));
 	json_object_set_new(all, "second", seen_by(hosts[HOSTS - 1].w));
 	json_object_set_new(all, "luns", ask("{\"cmd\":\"lun list\"}"));
-	json_object_set_new(all, "status", ask("{\"cmd\":\"status\"}"));
+	json_object_set_new(all, "status", status_with_current_copy());
 	lasting(all);
 	return all;
 }

@@ -126,6 +126,7 @@ if mount -t tmpfs -o size=40M tmpfs "$D/full" 2> /dev/null; then
 	ok "the host is warned" soon warned
 	ok "once" told "" ask 0 2 000000000000
 	ok "a disk that has all its blocks is none of them" thin whole ready
+	ok "no copy is left to free space later" soon copy_is_current
 	fill 100
 	ok "and again when no space is left" soon warned
 	ok "without space a write is an error" told "status 02" write 0 2 512

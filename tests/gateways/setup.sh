@@ -42,6 +42,19 @@ create() {
 	ok "is allowed" admin 1 initiator allow data writer --force
 }
 
+lose_owner() {
+	local n lost
+	ok "the disk has an owner" standby vms || return
+	lost=${o}
+	hosts_start
+	for n in 1 2; do ok "a host logs in at gateway ${n}" eval 'tell port "${port[n]}" && tell open "${T}" "${IQN}:host" 1'; done
+	ok "the owner knows both paths" soon answers "${lost}" '.gateways | all(.hosts == 1)' cluster status
+	tell drop $((lost - 1))
+	ok "the disk follows a host that has lost its owner" soon has vms "${s}"
+	ok "the history says why" soon prints "${s}" "vms is offered to gateway gw${s}: a host" history
+	hosts_stop
+}
+
 operate() {
 	ok "lun add" at_standby vms lun add data more pool=vms image=more size=8M
 	ok "lun resize" at_standby more lun resize more +8M
@@ -112,6 +125,7 @@ convert() {
 
 create
 [[ ${failed} = 0 ]] || result
+lose_owner
 writer_start
 operate
 [[ ${failed} = 0 ]] || result

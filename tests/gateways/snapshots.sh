@@ -40,6 +40,7 @@ listed() { answers "$1" "[.luns[0].snapshots[].name] | join(\" \") == \"$3\"" sn
 in_ceph() { rbd_admin snap ls --all --format json "$1" > "${out}" && jq_true "[.[].name] | $2" "${out}"; } # IMAGE JQ
 none_unfinished() { in_ceph "$1" 'all(startswith(".") | not)'; }
 owns() { moved "$1" "$2" && soon lun_state "$2" "$1" ready; } # LUN N
+has_two_groups() { say 0 "$1" a30a00000000000010000000 && [[ ${answer} = 00000018* ]]; } # LUN
 
 # backup N LUN@NAME JQ: sends what the copy lacks, and applies it with `snapshot receive` and with `rbd import-diff`.
 backup() {
@@ -64,6 +65,10 @@ start() {
 	ok "gateway 1 serves them" eval 'soon lun_state 1 data ready && soon lun_state 1 fought ready && soon lun_state 1 kept ready'
 	gw_start 2
 	ok "gateway 2 stands by" all_joined 2
+	# A new port raises a unit attention, which `sequence` would take for an error.
+	sessions 1
+	ok "gateway 1 shows its port" eval 'soon has_two_groups 0 && soon has_two_groups 1'
+	hosts_end
 }
 
 under_load() {

@@ -45,8 +45,11 @@ on 2 --json backup run job
 ok "its run is an increment" json '.luns[0].tracked'
 mv "${R}" "${R}.away"
 on 2 backup run job
-ok "it knows that the destination had versions" says 1 'no longer has the versions'
+ok "it knows that the destination had versions" gateway_logs 2 'had no versions of LUN data'
 rm -rf "${R}"
+touch "${R}"
+on 2 backup run job
+rm "${R}"
 mv "${R}.away" "${R}"
 on 2 cluster forget gw1
 gateway_run 1
@@ -54,7 +57,7 @@ ok "gateway 1 returns" becomes 1 elsewhere
 ok "and joins" soon cluster_is 2 '[.gateways[].state] == ["alive", "alive"]'
 ok "and gets the LUN" on 2 cluster move data gw1
 ok "it shows that error, not its own last result" \
-	soon job_is 1 ".state == \"failed\" and (.error | test(\"no longer has\")) and .age_s != null and .sent != null"
+	soon job_is 1 ".state == \"failed\" and (.error | test(\"Not a directory\")) and .age_s != null and .sent != null"
 
 # ---- lineage ---------------------------------------------------------------------------------------
 ok "the LUN goes offline" both lun offline data
@@ -63,7 +66,7 @@ rm "${C}"/image.data@{holdfast_lineage,snapshots}
 ok "and online" both lun online data
 ok "on gateway 1" eval 'ticks_until cluster_is 1 ".luns[0].served" && on 1 cluster move data gw1'
 on 1 backup run job
-ok "another disk is not backed up" says 1 'is not the disk whose versions'
+ok "an empty disk is not backed up" says 1 'is not the disk whose versions'
 ok "it goes offline again" both lun offline data
 ok "the other gateway restores it" on 2 backup restore --force job data
 ok "with its lineage" in_image holdfast_lineage "\"id\": \"${lineage}\""

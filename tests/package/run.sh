@@ -173,6 +173,7 @@ inside() {
 	is "purged" apt purge holdfast holdfast-doctor
 	is "and stopped" did "start stop"
 	is "no token, key or secret stays" test ! -e "$root/var/lib/holdfast/api" -a ! -e "$root/var/lib/holdfast/applied.yaml"
+	is "nor the configuration copy" test ! -e "$root/var/lib/holdfast/.holdfast-config.json"
 	is "nor any private key" fails grep -rl "PRIVATE KEY" "$root/var/lib/holdfast"
 	is "the disk stays" test -s "$root/srv/csv.img"
 	is "its reservations stay" sh -c "ls '$root'/var/lib/holdfast/lu-*.state"

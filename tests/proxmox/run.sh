@@ -37,7 +37,7 @@ run_perl() { perl -T -I conf/proxmox -I tests/proxmox/lib "$@" > "$out" 2> "$err
 for test in storage.t outages.t; do
 	ok "$test" run_perl "tests/proxmox/$test" "$D" "$API_PORT" "$fingerprint" "${tokens[@]}"
 	passed=$((passed + $(grep -c '^ok' "$out")))
-	ok "no data is left" test -z "$(find "$D/pve" -type f)"
+	ok "no data is left" test -z "$(find "$D/pve" -type f ! -name '.holdfast-config*')"
 done
 ok "devices.t" run_perl tests/proxmox/devices.t "$D"
 passed=$((passed + $(grep -c '^ok' "$out")))

@@ -133,7 +133,7 @@ lun() { # IMAGE [KEYS]
 check() { conf "$D/one.yaml" "$(lun "$@")"; check_config "$D/one.yaml"; }
 served() { hf --json lun list "i$1"; json '.luns[0].state == "ready"'; }
 refused() { hf --json lun list "i$1"; json ".luns[0] | .state != \"ready\" and (.why // \"\" | contains(\"$2\"))"; }
-contents() { find "$V" -type f -print0 | sort -z | xargs -0 cksum; }
+contents() { find "$V" -type f ! -name '.holdfast-config*' -print0 | sort -z | xargs -0 cksum; }
 silent() { [ "$rc" = 0 ] && [ ! -s "$err" ]; }
 
 # A check that hangs is given up. That takes 10 s, so it runs beside the rest.

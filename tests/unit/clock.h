@@ -25,6 +25,9 @@ static _Atomic uint64_t clock_stopped_at; /* ns; 0 while the clock runs */
 static _Atomic uint64_t clock_offset;	  /* ns ahead of the kernel's clock while it runs */
 static uint64_t clock_step;		  /* ns that each reading adds to the stopped clock */
 
+/* So many of this thread's next readings of CLOCK_BOOTTIME take at least 1 ms each. */
+static __thread unsigned clock_slow_readings;
+
 static inline uint64_t clock_kernel(void)
 {
 	struct timespec ts = { 0 };
@@ -48,6 +51,10 @@ int clock_gettime(clockid_t id, struct timespec *ts)
 {
 	uint64_t ns;
 
+	if (id == CLOCK_BOOTTIME && clock_slow_readings) {
+		clock_slow_readings--;
+		usleep(1000);
+	}
 	if (id != CLOCK_MONOTONIC)
 		return (int)syscall(SYS_clock_gettime, id, ts);
 	ns = clock_read();

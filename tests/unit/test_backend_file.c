@@ -97,6 +97,19 @@ static void test_create_sparse(void)
 	unlink(path);
 }
 
+/* For direct I/O, `auto` prefers both io_uring and libaio. */
+static void test_configured_engine_stays(void)
+{
+	const struct backend_options o = { .direct = DIRECT_ON, .engine = FILEIO_WORKERS };
+	static struct file f = { .fd = -1 };
+	static struct backend be;
+
+	CU_ASSERT_EQUAL_FATAL(file_mode_init(&be, &f, &o), 0);
+	file_mode_apply(&be, &f);
+	CU_ASSERT_EQUAL(f.engine, FILEIO_WORKERS);
+	CU_ASSERT_PTR_NOT_NULL(strstr(be.about, "engine=workers direct=yes"));
+}
+
 static void test_preallocate(void)
 {
 	char *path = in_dir("witness.img");
@@ -720,6 +733,7 @@ int main(int argc, char **argv)
 	/* clang-format off */
 	static const struct unit_test tests[] = {
 		UNIT(test_create_sparse),
+		UNIT(test_configured_engine_stays),
 		UNIT(test_preallocate),
 		UNIT(test_refusals),
 		UNIT(test_create_fails_cleanly),

@@ -349,6 +349,17 @@ static bool has_thread(void)
 	return started;
 }
 
+/* Up to the limit, later writes leave the thread alone. There is none here: they would start it. */
+static void test_write_behind_is_requested_once(void)
+{
+	store_up(1000ull * MIB);
+	atomic_store(&file.behind, true);
+	for (unsigned i = 0; i < FILE_DIRTY_FIRST / MIB; i++)
+		CU_ASSERT_EQUAL(suite_io(&store, IO_WRITE, i * MIB, MIB, buf), 0);
+	CU_ASSERT_FALSE(has_thread());
+	store_down();
+}
+
 static void test_thread_ends_after_last_flush(void)
 {
 	static struct suite_io s;
@@ -438,6 +449,7 @@ int main(void)
 		UNIT(test_frequent_flushes_cut_limit),
 		UNIT(test_rare_flush_keeps_limit),
 		UNIT(test_writes_wait_in_turn),
+		UNIT(test_write_behind_is_requested_once),
 		UNIT(test_thread_ends_after_last_flush),
 		UNIT(test_last_flush_behind_durable_write),
 		UNIT(test_cached_step_is_durable_only_alone),

@@ -4,6 +4,7 @@
  * were given. Noticed with I/O and without, and what the log tells an administrator to type works.
  */
 #include <fcntl.h>
+#include <glob.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sched.h>
@@ -54,6 +55,43 @@ static uint32_t troubles(const struct backend *be)
 static bool told(const struct backend *be, uint32_t want)
 {
 	return UNIT_AWAIT(troubles(be) == want);
+}
+
+/* ---- shared blocks --------------------------------------------------------------------------- */
+
+static unsigned scanners(void)
+{
+	unsigned n = 0;
+	glob_t g;
+
+	CU_ASSERT_FATAL(glob("/proc/self/task/*/comm", 0, NULL, &g) == 0);
+	for (size_t i = 0; i < g.gl_pathc; i++) {
+		FILE *f = fopen(g.gl_pathv[i], "re");
+		char name[32];
+
+		if (!f)
+			continue;
+		n += fgets(name, sizeof(name), f) && !strcmp(name, "hf-shared\n");
+		fclose(f);
+	}
+	globfree(&g);
+	return n;
+}
+
+/* The first test: /proc may still list a thread that was joined. */
+static void test_one_scanner_per_file_system(void)
+{
+	const struct medium *m = media_find("xfs");
+	struct backend *a, *b;
+
+	if (m->why[0])
+		SUITE_SKIP(m->why);
+	a = store(in_dir("xfs/a"), false);
+	b = store(in_dir("xfs/b"), false);
+	CU_ASSERT_EQUAL_FATAL(scanners(), 1);
+	backend_close(a);
+	backend_close(b);
+	CU_ASSERT(UNIT_AWAIT(!scanners()));
 }
 
 /* ---- names ----------------------------------------------------------------------------------- */
@@ -270,6 +308,7 @@ int main(void)
 {
 	/* clang-format off */
 	static const struct unit_test tests[] = {
+		UNIT(test_one_scanner_per_file_system),
 		UNIT(test_names),
 		UNIT(test_cut),
 		UNIT(test_device_shrinks),

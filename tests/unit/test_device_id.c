@@ -369,6 +369,11 @@ static void test_unstable_names(void)
 	CU_ASSERT(!advises("/dev/disk/by-id/wwn-0x5001", sdb, ""));
 	CU_ASSERT(advises("/dev/dm-3", DISK("*/uevent", "DEVNAME=dm-3\n", UDEV("S:mapper/vg-a\n")),
 			  "use /dev/mapper/vg-a"));
+	CU_ASSERT(advises("/dev/loop0",
+			  DISK("*/uevent", "DEVNAME=loop0\n", "*/loop/backing_file", "/a.img\n"),
+			  "or /a.img itself"));
+	CU_ASSERT(advises("/dev/sdb", DISK("*/uevent", "DEVNAME=sdb\n"), "use a link"));
+	CU_ASSERT_PTR_NULL(strstr(err, "itself"));
 	CU_ASSERT(!advises("/dev/drbd0", &drbd, ""));
 }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #include "target/state/mark.h"
 #include "target/state/state_file.h"
@@ -150,6 +151,19 @@ static void test_changed_identifiers(void)
 	CU_ASSERT(lu_of("10:1") == 4 && lu_of("10:2") == 5);
 }
 
+static void test_unreadable_record(void)
+{
+	char loop[sizeof(state) + 80];
+
+	SYSFS("21:1/serial", "known");
+	mark_as("21:1", 40);
+	(void)snprintf(loop, sizeof(loop), "%s.disks/lu-%032d.device", state, 1);
+	CU_ASSERT_FATAL(!symlink(loop, loop));
+	SYSFS("21:2/serial", "known", "21:3/serial", "new");
+	CU_ASSERT(lu_of("21:2") == 40 && lu_of("21:3") == -ELOOP);
+	CU_ASSERT(!unlink(loop) && lu_of("21:3") == -ENODATA);
+}
+
 static void test_duplicate_identifiers(void)
 {
 	CU_ASSERT(!SAME_DISK("*/md/uuid", "0000-0000\n"));
@@ -203,7 +217,7 @@ int main(void)
 		UNIT(test_loop_devices),	 UNIT(test_partitions),
 		UNIT(test_long_text_is_no_mark), UNIT(test_swapped_names),
 		UNIT(test_changed_identifiers),	 UNIT(test_duplicate_identifiers),
-		UNIT(test_stored_files),
+		UNIT(test_unreadable_record),	 UNIT(test_stored_files),
 	};
 	char command[sizeof(dir) + 16];
 	int failed;

@@ -372,9 +372,10 @@ static const uint8_t names[16] = { 0xaa, [15] = 0xbb };
 static bool identity_is(int result, const uint8_t expected[16], uint64_t backing)
 {
 	uint8_t got[16] = { 0 };
+	uint64_t stored;
 
-	return identity_get(dir, names, got) == result && !memcmp(got, expected, sizeof(got)) &&
-	       identity_backing(dir, names) == backing;
+	return identity_read(dir, names, got, &stored) == result &&
+	       !memcmp(got, expected, sizeof(got)) && stored == backing;
 }
 
 static void test_removed_line(void)

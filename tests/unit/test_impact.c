@@ -552,6 +552,7 @@ static const struct row {
 	BACKUP_ROW("keep_daily", "<1|2>"),
 	BACKUP_ROW("keep_weekly", "<1|2>"),
 	BACKUP_ROW("keep_monthly", "<1|2>"),
+	BACKUP_ROW("secrets", "<off|on>"),
 	BACKUP_ROW("bandwidth", "<1|2>M"),
 	{ "notify", TOP("notify: <a|b>"), nothing },
 	{ "notifications", TOP("<|notifications: {starttls: on}>"), nothing },

@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -254,6 +255,29 @@ static void test_torn_at_every_byte(void)
 		s = look(j, 0, &bad);
 		CU_ASSERT(s.n == 3 && s.last == 3 && !bad);
 	}
+	journal_close(j);
+}
+
+static void test_torn_end_warns_once(void)
+{
+	struct journal *j = fresh();
+	const int fd = memfd_create("log", 0);
+	char said[1024] = "";
+
+	append(j, 0, 2, NULL);
+	journal_close(j);
+	CU_ASSERT_FATAL(fd >= 0 && !truncate(file[0], size_of(file[0]) - 1));
+	runtime_stop(); /* and with it the log's thread */
+	log_set_fd(fd);
+	log_init(LOG_LEVEL_WARN);
+	j = journal_open(dir, "test");
+	log_init(LOG_LEVEL_ERROR);
+	log_set_fd(STDERR_FILENO);
+	CU_ASSERT_FATAL(runtime_start(&(struct reactor_options){ .count = 1 }, 1) == 0);
+	CU_ASSERT(pread(fd, said, sizeof(said) - 1, 0) > 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(said, "the end was torn"));
+	CU_ASSERT_PTR_NULL(strstr(said, "cannot be cut"));
+	close(fd);
 	journal_close(j);
 }
 
@@ -588,7 +612,7 @@ int main(void)
 		UNIT(test_too_many_at_once), UNIT(test_no_room), UNIT(test_no_directory),
 		UNIT(test_longest_record), UNIT(test_read_while_written), UNIT(test_close_writes),
 		UNIT(test_sync_fails), UNIT(test_sync_fails_at_rotation), UNIT(test_stuck),
-		UNIT(test_close_syncs_late_records),
+		UNIT(test_close_syncs_late_records), UNIT(test_torn_end_warns_once),
 	};
 	/* clang-format on */
 	struct reactor_options o = { .count = 1 };

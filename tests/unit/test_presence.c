@@ -413,6 +413,21 @@ static void test_clock_set(void)
 	remove_files();
 }
 
+/* The attempts to read two clocks at the same moment are limited. */
+static void test_slow_clock(void)
+{
+	enum { MANY = 500 };
+
+	presence_start(dir);
+	rcall_flush();
+	clock_slow_readings = MANY;
+	CU_ASSERT_NOT_EQUAL(seen("a"), UINT64_MAX);
+	BETWEEN(clock_slow_readings, 0, MANY);
+	clock_slow_readings = 0;
+	presence_stop();
+	remove_files();
+}
+
 /* Who left before the host was booted: by the clock, if it was ever set. */
 static void test_other_boots(void)
 {
@@ -505,19 +520,11 @@ static void test_stored_records(void)
 int main(void)
 {
 	static const struct unit_test tests[] = {
-		UNIT(test_not_started),
-		UNIT(test_logout),
-		UNIT(test_killed),
-		UNIT(test_replaced),
-		UNIT(test_lost),
-		UNIT(test_two_daemons),
-		UNIT(test_clock_set),
-		UNIT(test_other_boots),
-		UNIT(test_last_to_leave),
-		UNIT(test_known_limits),
-		UNIT(test_known_handed_over),
-		UNIT(test_long_session),
-		UNIT(test_stored_records),
+		UNIT(test_not_started),	  UNIT(test_logout),	     UNIT(test_killed),
+		UNIT(test_replaced),	  UNIT(test_lost),	     UNIT(test_two_daemons),
+		UNIT(test_clock_set),	  UNIT(test_slow_clock),     UNIT(test_other_boots),
+		UNIT(test_last_to_leave), UNIT(test_known_limits),   UNIT(test_known_handed_over),
+		UNIT(test_long_session),  UNIT(test_stored_records),
 	};
 	struct reactor_options o = { .count = 1 };
 	int rc;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What hosts found behind a LUN number is read back as it was, or not at all. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,13 +34,13 @@ static void test_round_trip(void)
 {
 	struct shown s;
 
-	CU_ASSERT(!shown_get(dir, target, 7, &s));
+	CU_ASSERT(shown_get(dir, target, 7, &s) == -ENOENT);
 	CU_ASSERT(shown_put(dir, target, 7, &disk) == 0);
-	CU_ASSERT_FATAL(shown_get(dir, target, 7, &s));
+	CU_ASSERT_FATAL(!shown_get(dir, target, 7, &s));
 	CU_ASSERT(!memcmp(s.uuid, disk.uuid, sizeof(s.uuid)));
 	CU_ASSERT(s.size == disk.size && s.block_size == disk.block_size && s.flags == disk.flags);
-	CU_ASSERT(!shown_get(dir, target, 8, &s));
-	CU_ASSERT(!shown_get(dir, "iqn.2026-11.com.example:other", 7, &s));
+	CU_ASSERT(shown_get(dir, target, 8, &s) == -ENOENT);
+	CU_ASSERT(shown_get(dir, "iqn.2026-11.com.example:other", 7, &s) == -ENOENT);
 }
 
 /*
@@ -70,7 +71,7 @@ static void test_format_1(void)
 		char text[256] = "";
 
 		CU_ASSERT_FATAL(state_replace(path, files[i].text, strlen(files[i].text)) == 0);
-		CU_ASSERT_FATAL(shown_get(dir, target, 7, &s));
+		CU_ASSERT_FATAL(!shown_get(dir, target, 7, &s));
 		CU_ASSERT(!memcmp(s.uuid, disk.uuid, sizeof(s.uuid)));
 		CU_ASSERT(s.size == disk.size && s.block_size == disk.block_size);
 		CU_ASSERT_EQUAL(s.flags, files[i].flags);
@@ -103,7 +104,7 @@ static void test_damaged(void)
 		CU_ASSERT_PTR_NOT_NULL_FATAL(f);
 		fputs(lines[i], f);
 		fclose(f);
-		CU_ASSERT(!shown_get(dir, target, 7, &s));
+		CU_ASSERT(shown_get(dir, target, 7, &s) == -ENOENT);
 	}
 	unlink(path);
 }

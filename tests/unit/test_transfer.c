@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A backup releases all of its snapshot, but no part that it has yet to look at. */
+/*
+ * A backup releases all of its snapshot, but no part that it has yet to look at. A restore gets no
+ * block beyond the end of the disk.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -7,6 +10,7 @@
 
 #include "target/backup/transfer.h"
 #include "target/base/min.h"
+#include "target/repository/layers.h"
 #include "tests/unit/unit.h"
 
 enum { SECTOR = 512, EXTENT_SECTORS_MAX = 5000 };
@@ -44,7 +48,7 @@ static void test_release_follows_reads(void)
 	struct snapshot_reader r = { &ops, .info.size = TABLE_BYTES + (8 << 20) + SECTOR,
 				     .base.name = "base" };
 	struct destination d = { &job, .link.out = open("/dev/null", O_WRONLY | O_CLOEXEC) };
-	struct transfer t = { &d, &r };
+	struct transfer t = { &d, .reader = &r };
 	struct snapshot_error e;
 
 	CU_ASSERT_EQUAL(transfer_run(&t, &e), 0);
@@ -53,4 +57,27 @@ static void test_release_follows_reads(void)
 	close(d.link.out);
 }
 
-UNIT_MAIN("transfer", UNIT(test_release_follows_reads))
+static void test_zeroes_end_with_the_disk(void)
+{
+	static struct layers empty;
+	struct link link = { 0 };
+	struct frame f = { FRAME_LOST };
+	int fds[2];
+
+	empty.n = 1;
+	empty.files[0] = (struct qcow2){ .fd = -1, .size = TABLE_BYTES + BLOCK_BYTES + SECTOR };
+	CU_ASSERT_FATAL(pipe2(fds, O_NONBLOCK | O_CLOEXEC) == 0);
+	link.in = fds[0];
+	link.out = fds[1];
+	CU_ASSERT_EQUAL(layers_send(&empty, &link), 0);
+	close(link.out);
+	CU_ASSERT_EQUAL(link_receive(&link, &f), 0);
+	CU_ASSERT(f.type == FRAME_ZERO && f.offset == 0 && f.count == TABLE_BLOCKS);
+	CU_ASSERT_EQUAL(link_receive(&link, &f), 0);
+	CU_ASSERT(f.type == FRAME_ZERO && f.offset == TABLE_BLOCKS && f.count == 2);
+	CU_ASSERT_EQUAL(link_receive(&link, &f), -EPIPE);
+	close(link.in);
+	link_free(&link);
+}
+
+UNIT_MAIN("transfer", UNIT(test_release_follows_reads), UNIT(test_zeroes_end_with_the_disk))

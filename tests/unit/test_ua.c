@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "target/lu/lu_cmd.h"
+#include "target/lu/lun_map.h"
 #include "target/lu/ua.h"
 #include "target/net/unacked.h"
 #include "target/state/ua_saved.h"
@@ -163,6 +164,30 @@ static void test_saved_with_other_sequence(void)
 	free(got);
 }
 
+/* This decides whether a reload raises REPORTED LUNS DATA HAS CHANGED. */
+static void test_maps_alike(void)
+{
+	static struct lu a = { .id.name = "a" }, b = { .id.name = "b" };
+	static struct lu reopened = { .id.name = "a" };
+	struct lu *lus[] = { &b, &reopened };
+	uint16_t luns[] = { 0, 1 };
+	const struct lun_map before = { .scsi = { .luns = (uint16_t[]){ 0, 1 }, .nluns = 2 },
+					.lus = (struct lu *[]){ &b, &a } };
+	struct lun_map after = { .scsi = { .luns = luns, .nluns = 2 }, .lus = lus };
+
+	CU_ASSERT(lun_map_alike(&before, &after));
+	luns[1] = 2;
+	CU_ASSERT(!lun_map_alike(&before, &after));
+	luns[1] = 1;
+	after.scsi.nluns = 1;
+	CU_ASSERT(!lun_map_alike(&before, &after));
+	after.scsi.nluns = 2;
+	lus[0] = &a;
+	lus[1] = &b;
+	CU_ASSERT(!lun_map_alike(&before, &after));
+}
+
 UNIT_MAIN("ua", UNIT(test_logout_keeps_own), UNIT(test_expstatsn),
 	  UNIT(test_response_without_sense), UNIT(test_requeue_after_close), UNIT(test_orphan),
-	  UNIT(test_unknown_kinds), UNIT(test_full_table), UNIT(test_saved_with_other_sequence))
+	  UNIT(test_unknown_kinds), UNIT(test_full_table), UNIT(test_saved_with_other_sequence),
+	  UNIT(test_maps_alike))

@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/state/state_io.h"
 #include "target/tools/api/files.h"
 #include "target/tools/api/shared_files.h"
 #include "target/base/hex.h"
@@ -163,10 +164,13 @@ static bool store_locally(const char *state_dir, const char *name, const char *t
 	const int lock = api_files_lock(state_dir, e);
 	char path[PATH_MAX];
 	bool ok;
+	int err;
 
 	if (lock < 0)
 		return false;
-	ok = access(api_file_path(path, state_dir, name, SUFFIX), F_OK) || name_taken(name, e);
+	err = state_lookup(api_file_path(path, state_dir, name, SUFFIX));
+	ok = err == -ENOENT ||
+	     (err ? txn_fail(e, TXN_FILE, "%s: %s", path, strerror(-err)) : name_taken(name, e));
 	if (ok && !api_file_write(lock, path, text, strlen(text), e)) {
 		unlink(path); /* it may be there, and nobody gets its secret */
 		ok = false;
@@ -256,18 +260,18 @@ static json_t *local_names(const char *state_dir, struct txn_error *e)
 	char path[PATH_MAX];
 	DIR *dir = opendir(api_file_path(path, state_dir, "", ""));
 	const struct dirent *file;
-	json_t *names;
+	int err = dir || errno == ENOENT ? 0 : -errno;
+	json_t *names = json_object();
 
-	if (!dir && errno != ENOENT) {
-		txn_fail(e, TXN_FILE, "%s: %s", path, strerror(errno));
-		return NULL;
-	}
-	names = json_object();
-	while (dir && (file = readdir(dir)))
+	while (dir && (file = state_dir_next(dir, &err)))
 		json_object_set_new_nocheck(names, file->d_name, json_null());
 	if (dir)
 		closedir(dir);
-	return names;
+	if (!err)
+		return names;
+	txn_fail(e, TXN_FILE, "%s: %s", path, strerror(-err));
+	json_decref(names);
+	return NULL;
 }
 
 static void insert_sorted(json_t *list, json_t *token)

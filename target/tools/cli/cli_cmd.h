@@ -10,8 +10,6 @@
 #include "target/tools/cli/commands/cli_change.h"
 #include "target/tools/import/import.h"
 
-#define CLI_CONTROL "/run/holdfast/control.sock"
-
 struct schema;
 struct schema_key;
 

@@ -99,10 +99,11 @@ static const struct {
 	char *groups[12]; /* ends with NULL */
 } tasks[] = {
 	{ "Set up",
-	  { "init", "import", "doctor", "reload", "upgrade", "config", "portal", "token" } },
+	  { "init", "recover", "import", "doctor", "reload", "upgrade", "config", "portal",
+	    "token" } },
 	{ "Monitor",
 	  { "status", "problem", "history", "can-stop", "top", "session", "job", "notify" } },
-	{ "Disks", { "lun" } },
+	{ "Disks", { "lun", "storage" } },
 	{ "Access", { "target", "host", "initiator", "secret" } },
 	{ "Backup", { "snapshot", "backup" } },
 	{ "Clusters", { "pr", "witness", "cluster", "pair" } },

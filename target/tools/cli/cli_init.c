@@ -19,6 +19,7 @@
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/terminal/cli_error.h"
 #include "target/tools/cli/terminal/cli_json.h"
+#include "target/tools/init/connect.h"
 #include "target/tools/init/files.h"
 #include "target/tools/init/gateway.h"
 #include "target/tools/txn/cluster.h"
@@ -398,10 +399,8 @@ static void print_next_steps(const struct init_plan *p, const struct options *o,
 	for (size_t i = 1; i < json_array_size(files); i++) {
 		const json_t *script = json_array_get(files, i);
 
-		printf("\n# Saved as %s\n# Copy it to the host, and run it there as %s.\n",
-		       init_text(script, "path"),
-		       strcmp(init_text(script, "extension"), "sh") != 0 ? "administrator"
-									 : "root, with sh");
+		printf("\n# Saved as %s\n", init_text(script, "path"));
+		init_print_usage(stdout, script, basename(init_text(script, "path")));
 	}
 }
 
@@ -454,7 +453,7 @@ static bool create(struct init_plan *p, const struct init_gateway *g, const stru
 		/* Ctrl-C must not leave half a configuration. */
 		sigfillset(&all);
 		sigprocmask(SIG_BLOCK, &all, &before);
-		init_create(files, c, e);
+		init_apply(p, files, c, e);
 		sigprocmask(SIG_SETMASK, &before, NULL);
 	}
 	if (!e->kind && g && !g->cluster.document)

@@ -160,6 +160,8 @@ static const struct release {
 	{ "", "temporary no-wait no-snapshot target readonly generate" },
 	{ "", "keep-previous" },
 	{ "", "counts online with-wwid salvage rehearsal min-age test accept-data-loss join" },
+	{ "", "plan hosts-restarted server generation config into load until step brief all "
+	      "use-this-copy" },
 	{ "init", "platform network host disk data-dir prefix port state-dir socket user config "
 		  "dry-run help" },
 	{ "init", "api cluster gateway pool state-pool ceph-user ceph-conf server volume "

@@ -427,7 +427,13 @@ static void read_file(struct parser *p, const char *file, const char *place)
 	else if ((text = source_read(p->im, file, place))) {
 		size_t len = strlen(text);
 
-		read_text(p, file, text);
+		/* JSON on one line would pass for an unknown option. */
+		if (p->nested == 1 && text[strspn(text, BLANKS "\r\n")] == '{')
+			import_fail(p->im, place,
+				    "this is JSON (expected tgt's targets.conf; for LIO's file, "
+				    "use 'holdfast import lio')");
+		else
+			read_text(p, file, text);
 		explicit_bzero(text, len);
 		free(text);
 	}

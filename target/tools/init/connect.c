@@ -116,7 +116,7 @@ static void print_powershell(FILE *out, const json_t *settings)
 static bool check_auth(const json_t *auth, const char *whose, bool windows, struct txn_error *e)
 {
 	static const char *const members[] = { "secret", "mutual_secret" };
-	static const char advice[] = "'holdfast secret set --generate' makes one that fits";
+	static const char advice[] = "generate a new secret with 'holdfast secret set --generate'";
 
 	for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
 		const json_t *secret = json_object_get(auth, members[i]);
@@ -200,9 +200,10 @@ json_t *init_script(const json_t *logins, enum init_platform platform, struct tx
 	size_t i;
 
 	if (!json_array_size(list))
-		txn_fail_advice(e, TXN_REFUSED,
-				"use 'holdfast initiator allow' or 'holdfast lun map'",
-				"no target admits %s", json_get_text(logins, "host"));
+		txn_fail_advice(
+			e, TXN_REFUSED,
+			"admit it to one with 'holdfast initiator allow' or 'holdfast lun map'",
+			"no target admits %s", json_get_text(logins, "host"));
 	json_array_foreach(list, i, login) {
 		check_auth(json_object_get(login, "auth"), json_get_text(logins, "host"), windows,
 			   e);
@@ -220,4 +221,14 @@ json_t *init_script(const json_t *logins, enum init_platform platform, struct tx
 	free(m.text);
 	json_decref(settings);
 	return script;
+}
+
+/* Windows Server's default policy, RemoteSigned, blocks an unsigned script that was downloaded. */
+void init_print_usage(FILE *out, const json_t *script, const char *file)
+{
+	const bool windows = strcmp(init_text(script, "extension"), "sh") != 0;
+
+	(void)fprintf(out, "# Copy it to the host, and run it there as %s:\n#   %s%s\n",
+		      windows ? "administrator" : "root",
+		      windows ? "powershell -ExecutionPolicy Bypass -File .\\" : "sh ", file);
 }

@@ -19,5 +19,7 @@ json_t *init_script(const json_t *logins, enum init_platform platform, struct tx
  * Returns false with *e set if the network is invalid or has no portal.
  */
 bool init_limit_logins(json_t *logins, const char *network, struct txn_error *e);
+/* Prints, as comments, how to run that script on its host from a file with this name. */
+void init_print_usage(FILE *out, const json_t *script, const char *file);
 
 #endif

@@ -8,6 +8,9 @@ Sets up the iSCSI service, MPIO, the timeouts, and one persistent session for ea
 Exit status: 0 done, 1 failed, 3010 restart the host and run the script again. It has not been tested on Windows itself.
 .PARAMETER Check
 Changes nothing. Lists what differs, and then exits with 1.
+.EXAMPLE
+powershell -ExecutionPolicy Bypass -File .\connect-hv1.ps1
+Run this as administrator. The script is not signed, so Windows blocks a downloaded copy by default.
 #>
 #Requires -Version 5.1
 #Requires -RunAsAdministrator
@@ -74,8 +77,8 @@ function Initialize-Service {
 	}
 	$iqns = @(Get-InitiatorPort | Where-Object ConnectionType -eq iSCSI | ForEach-Object { $_.NodeAddress })
 	if (-not ($settings.initiators | Where-Object { $iqns -like $_ })) {
-		throw ("This script is for $($settings.initiators), but this host is $iqns. If it is the right host, run on the server: " +
-			"holdfast host set $($settings.host) initiators=$iqns")
+		throw ("This script is for $($settings.initiators), but this host is $iqns. If it is the right host, edit its IQN in the " +
+			"web console, or run on the server: holdfast host set $($settings.host) initiators=$iqns")
 	}
 	if ($service.StartType -ne 'Automatic') {
 		Invoke-Change 'start the iSCSI service at boot' { Set-Service -Name MSiSCSI -StartupType Automatic }

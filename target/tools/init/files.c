@@ -11,11 +11,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "target/base/json.h"
 #include "target/base/memstream.h"
+#include "target/base/write_all.h"
 #include "target/config/config_check.h"
 #include "target/config/config_logins.h"
 #include "target/config/config_look.h"
+#include "target/recovery/copy.h"
 #include "target/tools/init/connect.h"
+#include "target/tools/init/devices.h"
+#include "target/tools/init/grant.h"
+#include "target/tools/init/storage.h"
 #include "target/state/mark.h"
 #include "target/state/state_file.h"
 #include "target/user/access.h"
@@ -57,6 +63,8 @@ bool init_check_unused(const char *config, const char *control, struct txn_error
 			e, TXN_EXISTS,
 			"run 'holdfast host add' or 'holdfast lun add' on the active one",
 			"this is one of two servers (%s)", pair);
+	if (errno != ENOENT && errno != ENOTDIR && errno != EACCES) /* those two recur below */
+		return txn_fail(e, TXN_FILE, "%s: %s", pair, strerror(errno));
 	/* Its file may have been moved away, and its next reload would take the new one. */
 	if (look_daemon(control))
 		return txn_fail_advice(e, TXN_EXISTS, CHANGE_ADVICE, "holdfastd is running on %s",
@@ -126,8 +134,10 @@ static json_t *files_of(const struct init_plan *p, const char *config)
 /* readers: a group that may read the file, or 0. */
 static bool write_text(int fd, const json_t *file, gid_t readers)
 {
+	const json_t *text = json_object_get(file, "text");
+
 	return (!readers || !fchown(fd, -1, readers)) && !fchmod(fd, readers ? 0640 : 0600) &&
-	       dprintf(fd, "%s", init_text(file, "text")) >= 0 && !fsync(fd);
+	       !write_all(fd, json_string_value(text), json_string_length(text), 0) && !fsync(fd);
 }
 
 /* Drops "FILE:LINE: " from the messages about a file that nobody can look at. */
@@ -149,7 +159,7 @@ static json_t *without_places(const char *messages, const char *file)
 }
 
 /* Returns the configuration, or NULL. *lines gets the errors and warnings. */
-static struct config *check_config(const json_t *file, json_t **lines)
+static struct config *check_config(const struct init_plan *p, const json_t *file, json_t **lines)
 {
 	const int fd = memfd_create("holdfast.yaml", MFD_CLOEXEC);
 	char path[32], *dir = path_dir(init_text(file, "path"));
@@ -164,7 +174,7 @@ static struct config *check_config(const json_t *file, json_t **lines)
 	/* The user's check of Ceph reads it again. A gateway's file has no secrets. */
 	if (c && c->cluster.name && fchmod(fd, 0644))
 		abort();
-	if (c && c->user && !user_check_new_server(c, dir, errors)) {
+	if (c && c->user && !user_check_new_server(c, dir, p->devices, errors)) {
 		config_free(c);
 		c = NULL;
 	}
@@ -183,9 +193,10 @@ static struct config *check_as_root(struct init_plan *p, const char *config, jso
 	struct config *c;
 
 	json_object_del(p->paths, "user");
+	json_array_clear(p->devices);
 	json_decref(*files);
 	*files = files_of(p, config);
-	c = check_config(json_array_get(*files, 0), lines);
+	c = check_config(p, json_array_get(*files, 0), lines);
 	if (!c) {
 		json_decref(errors);
 		return NULL;
@@ -197,6 +208,69 @@ static struct config *check_as_root(struct init_plan *p, const char *config, jso
 	return c;
 }
 
+/* Takes over the errors. Those about surviving disks advise commands that need a daemon. */
+static void refuse_plan(const struct init_plan *p, json_t *errors, struct txn_error *e)
+{
+	static const char data_luns[] = "targets[1].luns";
+	const char *dir = json_string_value(json_object_get(p->paths, "data_dir"));
+	json_t *copies = NULL;
+
+	txn_fail_details(e, TXN_INVALID, NULL, errors);
+	if (!strncmp(e->message, data_luns, strlen(data_luns)))
+		txn_blame(e, "--disk");
+	if (dir && !recovery_copy_names(dir, &copies) && json_array_size(copies))
+		txn_advise(e,
+			   "nothing was written. To bring back the server whose disks these are, "
+			   "recover it with 'holdfast recover %s'",
+			   dir);
+	else
+		txn_advise(e, "nothing was written");
+	json_decref(copies);
+}
+
+/* Finds the devices that the user can be given, and changes their paths to stable ones. */
+static void plan_devices(struct init_plan *p)
+{
+	const char *user = json_string_value(json_object_get(p->paths, "user"));
+	struct device_verdict v;
+	json_t *lun;
+	size_t i;
+
+	json_array_foreach(p->data_luns, i, lun) {
+		const char *path = json_get_text(lun, "path");
+
+		if (p->failover || *path != '/' || !storage_answers(path) ||
+		    !grant_is_needed(user, path))
+			continue;
+		if (device_examine(path, NULL, NULL, &v)) {
+			json_put_string(lun, "path", v.path);
+			json_array_append_new(p->devices, json_string(v.path));
+		} else {
+			json_array_append_new(
+				p->remarks,
+				json_sprintf("%s is not given to the daemon's user, because %s",
+					     path, v.obstacle));
+		}
+	}
+}
+
+/* The new files share one file system, so they are judged together. */
+static void warn_of_storage(struct init_plan *p, const struct config *c)
+{
+	const struct config_target *data = &c->targets[INIT_TARGETS - 1];
+	char subject[LU_NAME_MAX + 8];
+	uint64_t thin = 0;
+
+	for (const struct config_lun *l = data->luns; l < data->luns + data->nluns; l++) {
+		(void)snprintf(subject, sizeof(subject), "LUN %s", l->name);
+		if (l->size && data->nluns > 1)
+			thin += l->size;
+		else
+			storage_warn(p->remarks, subject, l->path, l->size);
+	}
+	storage_warn(p->remarks, "the new thin disks", c->data_dir, thin);
+}
+
 struct config *init_check(struct init_plan *p, const char *config, json_t **files,
 			  json_t **warnings, struct txn_error *e)
 {
@@ -205,6 +279,7 @@ struct config *init_check(struct init_plan *p, const char *config, json_t **file
 	struct config *c;
 	size_t i;
 
+	plan_devices(p);
 	*files = files_of(p, config);
 	*warnings = NULL;
 	unfinished_path(config, unfinished);
@@ -214,13 +289,19 @@ struct config *init_check(struct init_plan *p, const char *config, json_t **file
 				  "remove the connect-* scripts of an earlier 'init'", e))
 			return NULL;
 	}
-	c = check_config(json_array_get(*files, 0), &lines);
+	c = check_config(p, json_array_get(*files, 0), &lines);
 	if (!c && !p->user_given && json_object_get(p->paths, "user"))
 		c = check_as_root(p, config, files, &lines);
+	if (c && !init_is_gateway(p) && !p->failover)
+		warn_of_storage(p, c);
+	for (i = 0; i < json_array_size(p->remarks); i++)
+		json_array_append_new(
+			lines, json_sprintf("warning: %s",
+					    json_string_value(json_array_get(p->remarks, i))));
 	if (c)
 		*warnings = lines;
 	else
-		txn_fail_details(e, TXN_INVALID, "nothing was written", lines);
+		refuse_plan(p, lines, e);
 	return c;
 }
 
@@ -266,9 +347,12 @@ static void create_files(const json_t *files, gid_t readers, int dir, struct txn
 
 	unfinished_path(config, unfinished);
 	create_file(unfinished, json_array_get(files, 0), readers, e);
-	for (; !e->kind && n < json_array_size(files); n++)
-		create_file(init_text(json_array_get(files, n), "path"), json_array_get(files, n),
-			    0, e);
+	for (; !e->kind && n < json_array_size(files); n++) {
+		const json_t *file = json_array_get(files, n);
+
+		create_file(init_text(file, "path"), file,
+			    json_object_get(file, "for_daemon") ? readers : 0, e);
+	}
 	if (!e->kind && (fsync(dir) || rename(unfinished, config)))
 		cannot_create(e, config);
 	if (!e->kind && fsync(dir)) {
@@ -302,4 +386,19 @@ bool init_create(const json_t *files, const struct config *c, struct txn_error *
 	}
 	free(dir);
 	return !e->kind;
+}
+
+bool init_apply(const struct init_plan *p, const json_t *files, const struct config *c,
+		struct txn_error *e)
+{
+	const char *config = init_text(json_array_get(files, 0), "path");
+
+	for (size_t i = 0; !e->kind && i < json_array_size(p->devices); i++)
+		grant_device(config, c->user, json_string_value(json_array_get(p->devices, i)), e);
+	if (!e->kind && init_create(files, c, e))
+		return true;
+	/* If another `init` came first, the rules may be its own. */
+	if (e->kind != TXN_EXISTS && json_array_size(p->devices))
+		grant_prune(config, NULL, e);
+	return false;
 }

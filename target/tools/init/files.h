@@ -31,8 +31,12 @@ struct config *init_check(struct init_plan *p, const char *config, json_t **file
 
 /*
  * Creates all files with mode 0600, or none. It creates the last component of their directory. If c
- * has a user, its group may read the configuration, and it gets the directories that are new.
+ * has a user, its group may read the configuration and the files with "for_daemon", and it gets
+ * the directories that are new.
  */
 bool init_create(const json_t *files, const struct config *c, struct txn_error *e);
+/* init_create() for the result of init_check(). The user also gets the plan's empty devices. */
+bool init_apply(const struct init_plan *p, const json_t *files, const struct config *c,
+		struct txn_error *e);
 
 #endif

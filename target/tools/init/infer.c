@@ -8,8 +8,11 @@
 
 #include "target/base/json.h"
 #include "target/base/lun_name.h"
+#include "target/config/config_check.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
+#include "target/tools/init/place.h"
+#include "target/tools/init/storage.h"
 #include "target/tools/init/plan.h"
 #include "target/tools/txn/txn_edit.h"
 
@@ -129,12 +132,13 @@ static void infer_image(struct txn *t, struct inference *in, const char *target,
 
 static void infer_file(struct txn *t, struct inference *in, const char *file)
 {
-	char path[PATH_MAX];
+	char *path = path_join(in->cfg->data_dir, file);
+	const bool exists = storage_answers(path) && !access(path, F_OK);
 
 	infer(in, "path", file);
-	(void)snprintf(path, sizeof(path), "%s/%s", in->cfg->data_dir, file);
 	txn_note_add(t, "its file is %s%s", path,
-		     access(path, F_OK) ? "" : ", which exists and keeps its data");
+		     exists ? ", which exists and keeps its data" : "");
+	free(path);
 }
 
 /* Returns a new reference to the name that it has chosen, or NULL. */
@@ -152,6 +156,21 @@ static json_t *infer_store(struct txn *t, struct inference *in, const char *targ
 	}
 	json_decref(cluster);
 	return store;
+}
+
+/* For path=DIRECTORY/. Returns a new reference to the path that it has chosen, or NULL. */
+static json_t *infer_file_in(struct txn *t, struct inference *in, const char *dir, const char *lun)
+{
+	json_t *name = unused_store(in->cfg, NULL, lun);
+	json_t *path = json_sprintf("%s%s", dir, json_string_value(name));
+
+	for (unsigned i = 0; path && i < in->n; i++)
+		if (in->keys[i].value == dir)
+			in->keys[i].value = json_string_value(path);
+	if (path)
+		infer_file(t, in, json_string_value(path));
+	json_decref(name);
+	return path;
 }
 
 /* The check of the configuration would ask for a path. */
@@ -181,7 +200,9 @@ bool infer_lun_add(struct txn *t, const char *target, const char *name, const st
 		infer(&in, "block_size", "4096");
 	if (!path && given(&in, "size"))
 		store = infer_store(t, &in, target, name);
-	ok = txn_lun_add(t, target, name, in.keys, in.n);
+	else if (path && *path == '/' && path[strlen(path) - 1] == '/' && given(&in, "size"))
+		store = infer_file_in(t, &in, path, name);
+	ok = txn_lun_add(t, target, name, in.keys, in.n) && place_new_lun(t);
 	json_decref(store);
 	inference_end(&in);
 	return ok;

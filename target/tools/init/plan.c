@@ -97,6 +97,8 @@ void init_plan_begin(struct init_plan *p)
 				 .networks = json_array(),
 				 .hosts = json_array(),
 				 .data_luns = json_array(),
+				 .devices = json_array(),
+				 .remarks = json_array(),
 				 .cluster = json_object(),
 				 .pool = "rbd" };
 	if (!geteuid() && getpwnam(INIT_USER))
@@ -111,6 +113,8 @@ void init_plan_free(struct init_plan *p)
 	json_decref(p->networks);
 	json_decref(p->hosts);
 	json_decref(p->data_luns);
+	json_decref(p->devices);
+	json_decref(p->remarks);
 	json_decref(p->api);
 	json_decref(p->cluster);
 	json_decref(p->other_portals);
@@ -385,8 +389,12 @@ bool init_disk(struct init_plan *p, const char *text, struct txn_error *e)
 	char name[NAME_BYTES + 1];
 	json_t *lun, *store;
 
-	if (!value || !take_name(text, "=", name))
+	if (!value)
 		return invalid(e, text, "NAME=SIZE or NAME=PATH, such as vms=1T");
+	if (!take_name(text, "=", name))
+		return invalid(e, text,
+			       "a name of 1 to 64 letters and digits, and '.', '_' or '-' "
+			       "after the first");
 	if (!strcmp(name, WITNESS))
 		return txn_fail(e, TXN_BAD_ARGUMENT,
 				"the witness disk, " WITNESS ", is added by itself");

@@ -35,6 +35,8 @@ struct init_plan {
 	json_t *networks;  /* each has "address", the server's, and "network" */
 	json_t *hosts;	   /* the section `hosts`, with the secrets */
 	json_t *data_luns; /* the list `luns` of the data target */
+	json_t *devices;   /* the paths of those that the user is to get (grant.h) */
+	json_t *remarks;   /* warnings about their storage */
 	json_t *api;	   /* the section `api`, or NULL */
 	/* For a gateway, whose targets and hosts are in Ceph (gateway.h). It has no witness. */
 	json_t *cluster;       /* the section `cluster`; empty on other servers */

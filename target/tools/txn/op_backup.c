@@ -48,8 +48,32 @@ static bool expand_targets(struct txn *t, int at)
 	return true;
 }
 
+/* Its targets may get other LUNs later, so this is no error. Returns true. */
+static bool note_only_witnesses(struct txn *t, int at)
+{
+	const struct doc *d = &t->edit.doc;
+	const yaml_node_t *targets = doc_get(d, job_at(t, at), "targets");
+	unsigned witnesses = 0, all = doc_count(doc_get(d, job_at(t, at), "luns"));
+
+	for (unsigned i = 0; i < doc_count(targets); i++) {
+		const char *name = doc_text(doc_item(d, targets, i)) ?: "";
+		const yaml_node_t *luns = txn_has_target(t, name)
+						  ? doc_get(d, txn_find_target(t, name), "luns")
+						  : NULL;
+
+		for (unsigned k = 0; k < doc_count(luns); k++, all++)
+			witnesses +=
+				!strcmp(txn_text(t, doc_item(d, luns, k), "type") ?: "", "witness");
+	}
+	if (witnesses && witnesses == all)
+		txn_note_add(t, "this job does not run until it has a data LUN; each job that "
+				"has one also saves the witnesses");
+	return true;
+}
+
 bool txn_backup_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys)
 {
+	const int at = (int)doc_count(jobs_of(t));
 	json_t *item;
 
 	if (txn_position(t, t->edit.doc.root, "backups", name) >= 0)
@@ -62,18 +86,27 @@ bool txn_backup_add(struct txn *t, const char *name, const struct txn_key *keys,
 	item = txn_item(t, config_backup_schema(), item, keys, nkeys);
 	if ((!json_object_get(item, "luns") && !json_object_get(item, "targets")) ||
 	    !json_object_get(item, "to")) {
+		const char *field = json_object_get(item, "to") ? "targets" : "to";
+
 		json_decref(item);
-		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
-				"a backup job needs LUNs and a destination (expected luns=LUN,LUN "
-				"or targets=TARGET, and to=DESTINATION)");
+		return txn_fail_field(
+			&t->error, TXN_BAD_ARGUMENT, field,
+			"a backup job needs LUNs and a destination (expected luns=LUN,LUN "
+			"or targets=TARGET, and to=DESTINATION)");
 	}
 	if (!json_is_true(json_object_get(item, "manual")))
 		txn_note(t, "the first backup begins at once; see 'holdfast backup list'");
 	if (t->shared && *json_get_text(item, "to") == '/')
 		txn_note_add(t, "every gateway must mount the same file system at %s",
 			     json_get_text(item, "to"));
-	return txn_append(t, t->edit.doc.root, "backups", item) &&
-	       expand_targets(t, (int)doc_count(jobs_of(t)) - 1);
+	/* Gateways with a shared configuration send no copy, and older ones lack the key. */
+	if (!t->shared && !json_object_get(item, "secrets")) {
+		json_put_bool(item, "secrets", true);
+		txn_note_add(t, "each backup includes the configuration with its secrets, for a "
+				"recovery; secrets=off leaves them out");
+	}
+	return txn_append(t, t->edit.doc.root, "backups", item) && expand_targets(t, at) &&
+	       note_only_witnesses(t, at);
 }
 
 bool txn_backup_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys)
@@ -83,7 +116,7 @@ bool txn_backup_set(struct txn *t, const char *name, const struct txn_key *keys,
 	const int at = find_job(t, name);
 
 	return at >= 0 && txn_set_keys(t, job_at(t, at), fixed, keys, nkeys) &&
-	       expand_targets(t, at);
+	       expand_targets(t, at) && note_only_witnesses(t, at);
 }
 
 bool txn_backup_remove(struct txn *t, const char *name)

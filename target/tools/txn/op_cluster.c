@@ -133,12 +133,12 @@ static void take_files(struct txn *t, const char *state_dir, const char *directo
 	char path[PATH_MAX], *text = must_alloc(STATE_FILE_MAX + 1, 1);
 	const struct dirent *d;
 	DIR *dir;
+	int err;
 
 	(void)snprintf(path, sizeof(path), "%s/%s", state_dir, directory);
 	dir = opendir(path);
-	if (!dir && errno != ENOENT)
-		txn_fail(&t->error, TXN_FILE, "cannot read %s: %s", path, strerror(errno));
-	while (dir && !t->error.kind && (d = readdir(dir))) {
+	err = dir || errno == ENOENT ? 0 : -errno;
+	while (dir && !t->error.kind && (d = state_dir_next(dir, &err))) {
 		ssize_t n;
 
 		(void)snprintf(path, sizeof(path), "%s/%s/%s", state_dir, directory, d->d_name);
@@ -155,6 +155,9 @@ static void take_files(struct txn *t, const char *state_dir, const char *directo
 	}
 	if (dir)
 		closedir(dir);
+	if (err)
+		txn_fail(&t->error, TXN_FILE, "cannot read %s/%s: %s", state_dir, directory,
+			 strerror(-err));
 	explicit_bzero(text, STATE_FILE_MAX);
 	free(text);
 }

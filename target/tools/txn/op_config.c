@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Part of ops.h: changes the global keys, which are all but the lists of the root. */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -9,6 +10,7 @@
 #include "target/config/config_diff.h"
 #include "target/config/config_read.h"
 #include "target/config/config_shared.h"
+#include "target/state/state_io.h"
 #include "target/tools/txn/txn_edit.h"
 #include "target/tools/txn/txn_request.h"
 
@@ -39,7 +41,13 @@ static void check_key(void *txn, const struct schema_key *k)
 
 static void check_moved(struct txn *t, const char *lun, const char *from, const char *to)
 {
-	if (from && to && strcmp(from, to) != 0 && !access(from, F_OK) && access(to, F_OK))
+	const bool leaves = from && to && strcmp(from, to) != 0 && state_lookup(to);
+	const int err = leaves ? state_lookup(from) : -ENOENT;
+
+	if (err && err != -ENOENT && err != -ENOTDIR)
+		txn_fail_advice(&t->error, TXN_FILE, "give the LUN an absolute path first",
+				"data_dir: LUN %s might lose %s: %s", lun, from, strerror(-err));
+	else if (!err)
 		txn_fail_advice(
 			&t->error, TXN_REFUSED,
 			"take the LUN offline and move that first, or give it an absolute path",

@@ -80,7 +80,8 @@ static void check_login(struct txn *t, const struct host_change *c, unsigned at,
 		 (was.refused ? peer_of(c->after, config_host_of(c->after, name), true) != NULL
 			      : config_needs_chap(was.auth)))
 		confirm(t, pattern, target, "without CHAP",
-			"give it a secret ('host add --generate' or 'secret set'), or add --force");
+			"give it a secret ('holdfast host add --generate' or 'holdfast secret "
+			"set'), or add --force");
 }
 
 /* Checks the initiators of h, except those that `done` has, too. Either may be NULL. */
@@ -159,7 +160,8 @@ bool txn_host_add(struct txn *t, const char *name, const struct txn_key *keys, u
 	ok = before && txn_append(t, t->edit.doc.root, "hosts", json_incref(item)) &&
 	     check_host(t, before, name);
 	if (ok)
-		txn_note_add(t, "'holdfast host script %s' prints the script that logs it in",
+		txn_note_add(t,
+			     "its script logs it in ('holdfast host script %s' prints the script)",
 			     name);
 	json_decref(item);
 	config_free(before);

@@ -7,10 +7,12 @@
 #include "target/base/health.h"
 #include "target/base/lun_name.h"
 #include "target/base/size_text.h"
+#include "target/config/config_backup.h"
 #include "target/config/config_check.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
+#include "target/state/mark.h"
 #include "target/tools/txn/txn_edit.h"
 #include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
@@ -44,7 +46,7 @@ bool txn_may_come_later(struct txn *t)
 
 /*
  * Gateways choose its owner a moment after the reload, and another may still be closing its image.
- * An attempt that has not ended yet has no "why".
+ * So the reload has not waited for a slow attempt there. One that has not ended yet has no "why".
  */
 static bool is_being_opened(const struct txn *t, const json_t *status)
 {
@@ -52,7 +54,8 @@ static bool is_being_opened(const struct txn *t, const json_t *status)
 
 	if (txn_string_is(status, "state", "waiting_for_lock"))
 		return gateway || !*json_get_text(status, "why");
-	return txn_string_is(status, "state", "opening");
+	return txn_string_is(status, "state", "opening") ||
+	       (gateway && txn_string_is(status, "state", "no_answer"));
 }
 
 /* As lun_status(), after up to 5 s for the LUN to open. patient: even if it is slow. */
@@ -126,6 +129,12 @@ bool txn_cancel_clone(struct txn *t, const struct txn_lun *l)
 /* With a size it could become an empty disk, and with another path get other data. */
 static bool check_not_cloning(struct txn *t, const struct txn_lun *l)
 {
+	if (config_is_lost(txn_text(t, l->map, "cloning")))
+		return txn_fail_advice(
+			&t->error, TXN_REFUSED,
+			"restore it with 'holdfast backup restore', or put its file back with its "
+			"extended attributes and bring it online with 'holdfast lun online'",
+			"the data of LUN %s has not been recovered", l->name);
 	return !txn_text(t, l->map, "cloning") ||
 	       txn_fail_advice(&t->error, TXN_REFUSED,
 			       "repeat the command or API call that began it, or delete the LUN",
@@ -513,13 +522,32 @@ static void verify_served(struct txn *t)
 		txn_verify_served(t, "it is online in the configuration, and is tried again");
 }
 
+/* Only its mark proves that a file is the one that a recovery has missed. */
+static bool has_turned_up(struct txn *t, const struct txn_lun *lun)
+{
+	struct config *cfg = config_is_lost(txn_text(t, lun->map, "cloning")) ? txn_parse(t) : NULL;
+	const struct config_lun *l = cfg ? config_lun_named(cfg, lun->name) : NULL;
+	struct disk_mark m;
+	bool copied;
+	const bool own = l && l->path && !mark_get(l->path, cfg->state_dir, &m, &copied) && m.ino &&
+			 !memcmp(m.uuid, l->uuid, sizeof(m.uuid));
+
+	config_free(cfg);
+	return own;
+}
+
 bool txn_lun_set_online(struct txn *t, const char *lun, bool online)
 {
 	const char *text;
 	struct txn_lun l;
 	bool was = true;
 
-	if (!txn_find_lun(t, lun, &l) || (online && !check_not_cloning(t, &l)))
+	if (!txn_find_lun(t, lun, &l))
+		return false;
+	if (online && has_turned_up(t, &l) &&
+	    !(txn_edited(t, edit_unset(&t->edit, l.map, "cloning")) && txn_find_lun(t, lun, &l)))
+		return false;
+	if (online && !check_not_cloning(t, &l))
 		return false;
 	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
 				     .must_serve = online && !t->options.force,

@@ -55,8 +55,7 @@ bool txn_is_failover(struct txn *t)
 	return is;
 }
 
-/* Returns 0 or errno. The socket never listens. */
-static int try_bind(const struct config_portal *p, unsigned port)
+int txn_try_bind(const struct config_portal *p, unsigned port)
 {
 	const struct addrinfo hints = { .ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM };
 	const int on = 1;
@@ -81,7 +80,7 @@ static int try_bind(const struct config_portal *p, unsigned port)
 
 void txn_check_listen(struct txn *t, const struct config_portal *p, unsigned port)
 {
-	const int err = try_bind(p, port);
+	const int err = txn_try_bind(p, port);
 
 	if (err == EADDRINUSE)
 		txn_confirm(t, p->listen, "another portal or program has this port",
@@ -93,8 +92,7 @@ void txn_check_listen(struct txn *t, const struct config_portal *p, unsigned por
 				    : "add --force if it comes later");
 }
 
-/* Whether the portal admits its own address, and so the hosts of that network. */
-static bool admits_neighbours(const struct config_portal *p)
+bool txn_admits_neighbours(const struct config_portal *p)
 {
 	struct login_network own;
 	char why[200];
@@ -110,7 +108,7 @@ static void check_address(struct txn *t, const struct config_portal *was,
 {
 	/* Its present socket may be in the way. */
 	txn_check_listen(t, p, was && was->port == p->port ? 0 : p->port);
-	if (was && admits_neighbours(was) && !admits_neighbours(p))
+	if (was && txn_admits_neighbours(was) && !txn_admits_neighbours(p))
 		txn_confirm(t, p->listen, "the portal's key networks does not include this network",
 			    "give networks= too, or add --force if the hosts are behind a router");
 	if (txn_is_failover(t))

@@ -67,8 +67,15 @@ struct sharers {
 	char names[256];
 };
 
-static void sharers_add(const struct txn *t, struct sharers *s, const yaml_node_t *auth,
-			const char *name)
+/* False: it does not exist, or t has the error. */
+static bool resolve(struct txn *t, const char *path, char real[PATH_MAX])
+{
+	if (realpath(path, real))
+		return true;
+	return errno != ENOENT && txn_fail(&t->error, TXN_FILE, "%s: %s", path, strerror(errno));
+}
+
+static void sharers_add(struct txn *t, struct sharers *s, const yaml_node_t *auth, const char *name)
 {
 	char path[2 * PATH_MAX], real[PATH_MAX];
 
@@ -79,7 +86,7 @@ static void sharers_add(const struct txn *t, struct sharers *s, const yaml_node_
 		if (!doc_text(value) || value == s->own)
 			continue;
 		path_of(t, doc_text(value), path);
-		if (realpath(path, real) && !strcmp(real, s->path))
+		if (resolve(t, path, real) && !strcmp(real, s->path))
 			snprintf(s->names + len, sizeof(s->names) - len, "%s%s", len ? ", " : "",
 				 name);
 	}
@@ -97,7 +104,7 @@ static bool sharers_find(struct txn *t, const struct txn_secret *which, struct s
 	if (!doc_text(s->own))
 		return false;
 	path_of(t, doc_text(s->own), path);
-	if (!realpath(path, s->path))
+	if (!resolve(t, path, s->path))
 		return false;
 	sharers_add(t, s, doc_get(d, d->root, "discovery_auth"), "discovery");
 	for (unsigned i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
@@ -234,6 +241,8 @@ static bool check(struct txn *t, const struct txn_secret *which, struct sharers 
 			"give %s a secret_file of its own, or add --force to change it for all",
 			which->owner);
 	}
+	if (t->error.kind)
+		return false;
 	/* One transaction replaces one file. */
 	if (new_user(t, which) && txn_text(t, section(t, which), n->file)) {
 		txn_fail(&t->error, TXN_REFUSED, "the secret has a file of its own");
@@ -269,12 +278,15 @@ static bool update_previous(struct txn *t, const struct txn_secret *which, const
 			 "the last rotation of %s is not finished, and its previous secret would "
 			 "end",
 			 which->owner);
-		return txn_advise(&t->error,
-				  "'holdfast host script' has the current secret; when all hosts "
-				  "use it, run 'holdfast secret retire %s'",
-				  which->owner);
+		return txn_advise(
+			&t->error,
+			"a new script has the current secret ('holdfast host script'); when all "
+			"hosts use it, retire the previous one with 'holdfast secret retire %s'",
+			which->owner);
 	}
-	txn_note_add(t, "the previous secret stays valid until 'holdfast secret retire %s'",
+	txn_note_add(t,
+		     "the previous secret stays valid until you retire it with 'holdfast secret "
+		     "retire %s'",
 		     which->owner);
 	/* A repeated command must not replace the secret that hosts still use. */
 	return !strcmp(old, secret) || set(t, which, PREVIOUS, old);

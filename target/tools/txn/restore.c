@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "target/base/json.h"
+#include "target/config/config_backup.h"
+#include "target/config/config_text.h"
 #include "target/state/identity.h"
 #include "target/tools/txn/fill.h"
 #include "target/tools/txn/in_use.h"
@@ -20,9 +22,10 @@ struct sequence {
 	struct txn_restore *r;
 	const struct txn_options *options;
 	struct txn_fill fill;
-	json_t *versions; /* the given one, or all */
-	json_t *manifest; /* one of them */
-	json_t *job;	  /* the last one */
+	const char *stored; /* r->lun as it was given */
+	json_t *versions;   /* the given one, or all */
+	json_t *manifest;   /* one of them */
+	json_t *job;	    /* the last one */
 	char cloning[2 * ID_DIGITS + 1];
 	const char *wwid_advice; /* FILL_IN_PLACE: follows KEEPS_WWID; NULL: it has the right one */
 	const char *path;	 /* of the configuration */
@@ -49,7 +52,7 @@ static bool is_copy(const struct txn_restore *r)
 static bool run_job(struct sequence *s, const char *cmd, json_t *arguments, struct txn_error *e)
 {
 	json_t *rq =
-		json_pack("{s:s, s:s, s:s}", "cmd", cmd, "source", s->r->source, "name", s->r->lun);
+		json_pack("{s:s, s:s, s:s}", "cmd", cmd, "source", s->r->source, "name", s->stored);
 
 	if (s->manifest || s->r->version)
 		json_put_string(rq, "version", s->r->version ?: json_get_text(s->manifest, "name"));
@@ -60,10 +63,25 @@ static bool run_job(struct sequence *s, const char *cmd, json_t *arguments, stru
 	return txn_job_run(s->options, rq, TXN_UNTIL_DONE, &s->job, e);
 }
 
+/* It is restored under its own name, and not under that of its directory. */
+static void name_witness(struct sequence *s)
+{
+	const char *name = json_get_text(json_last(s->versions), "witness");
+	struct txn_restore *r = s->r;
+
+	if (!text_is_lun_name(name))
+		return;
+	snprintf(r->witness, sizeof(r->witness), "%s", name);
+	if (!is_copy(r))
+		s->fill.lun = r->name = r->witness;
+	r->lun = r->witness;
+}
+
 static bool load_versions(struct sequence *s, bool verify, struct txn_error *e)
 {
 	if (run_job(s, verify ? "backup verify" : "backup versions", NULL, e))
 		s->versions = json_incref(json_object_get(txn_job_output(s->job, e), "versions"));
+	name_witness(s);
 	return !e->kind;
 }
 
@@ -182,10 +200,12 @@ static bool add_at_address(struct txn *t, const struct sequence *s)
 	if (s->r->target && strchr(target, '/'))
 		return txn_lun_add(t, target, s->r->name, NULL, 0);
 	if (!s->r->target && !txn_has_target(t, target))
-		return txn_fail_advice(
-			&t->error, TXN_NOT_FOUND,
-			"add it with 'holdfast target add', or name another one with --target",
-			"the LUN was in the target %s, which this server lacks", target);
+		return txn_fail_advice(&t->error, TXN_NOT_FOUND,
+				       "add it with 'holdfast target add', or name another one "
+				       "with --target",
+				       "the LUN was in the target %s, which this server lacks",
+				       target) ||
+		       txn_blame(&t->error, "--target");
 	snprintf(address, sizeof(address), "%s/%s", target,
 		 json_get_text(json_object_get(s->manifest, "settings"), "lun"));
 	return txn_lun_add(t, is_copy(s->r) || txn_has_lun(t, address) ? target : address,
@@ -252,6 +272,11 @@ static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn
 	bool offline, unknown, differs;
 	json_t *status;
 
+	if (json_object_get(s->manifest, "witness_of"))
+		return txn_fail_advice(
+			&t->error, TXN_EXISTS,
+			"delete or remove that LUN first, or give the name of a new LUN",
+			"LUN %s exists, and a witness cannot be restored in place", r->name);
 	if (r->target || r->nkeys > (given_key(r, "path") != NULL) || !has_given_store(t, l, r))
 		return txn_fail_advice(
 			&t->error, TXN_EXISTS,
@@ -299,6 +324,14 @@ static bool take_offline(struct txn *t, struct sequence *s)
 	       txn_lun_set_online(t, s->r->name, false);
 }
 
+static bool may_complete(const struct txn *t, const struct sequence *s, const struct txn_lun *l)
+{
+	if (!config_is_lost(s->cloning))
+		return was_begun_with(s, s->manifest);
+	return s->r->rehearsal ||
+	       txn_string_is(s->manifest, "uuid", txn_text(t, l->map, "uuid") ?: "");
+}
+
 static bool prepare_lun(struct txn *t, void *arg)
 {
 	struct sequence *s = arg;
@@ -324,7 +357,7 @@ static bool prepare_lun(struct txn *t, void *arg)
 	if (s->fill.mode == FILL_IN_PLACE)
 		return prepare_in_place(t, s, &l, !r->online) &&
 		       (r->online ? take_offline(t, s) : txn_require_uninterrupted(t));
-	return (was_begun_with(s, s->manifest) && has_given_store(t, &l, r)) ||
+	return (may_complete(t, s, &l) && has_given_store(t, &l, r)) ||
 	       txn_fail_advice(&t->error, TXN_EXISTS,
 			       "repeat that command, or use 'holdfast lun remove'",
 			       "LUN %s is an incomplete clone or restore of other data", r->name);
@@ -375,8 +408,8 @@ static bool fill_lun(struct txn_error *e, void *arg)
 		run_edit(s, reset_identity, e);
 	if (e->kind == TXN_TIMEOUT && !e->advice && s->fill.mode == FILL_IN_PLACE &&
 	    !s->options->dry_run)
-		txn_advise(e, "the LUN stays offline. When 'holdfast history' shows that the "
-			      "restore has succeeded, use 'holdfast lun online'");
+		txn_advise(e, "the LUN stays offline. When the restore has succeeded (see "
+			      "'holdfast history'), bring it online with 'holdfast lun online'");
 	s->written = !e->kind && !s->options->dry_run;
 	return !e->kind;
 }
@@ -396,7 +429,8 @@ static bool finish_lun(struct txn *t, void *arg)
 {
 	const struct sequence *s = arg;
 
-	return set_keys(t, s, s->r->keys, s->r->nkeys) && txn_lun_set_online(t, s->r->name, true);
+	return set_keys(t, s, s->r->keys, s->r->nkeys) &&
+	       (s->r->stay_offline || txn_lun_set_online(t, s->r->name, true));
 }
 
 static void describe_loss(struct txn *t, const struct sequence *s)
@@ -482,6 +516,7 @@ bool txn_restore(struct txn *t, const char *path, const struct txn_options *opti
 	struct sequence s = { r,
 			      options,
 			      { r->name, &s, prepare_lun, fill_lun, is_same_lun, finish_lun },
+			      .stored = r->lun,
 			      .path = path };
 	const bool takes_offline = r->online && !is_copy(r) && (options->force || options->dry_run);
 
@@ -489,7 +524,7 @@ bool txn_restore(struct txn *t, const char *path, const struct txn_options *opti
 	if (load_versions(&s, options->dry_run, &t->error) &&
 	    (!takes_offline || txn_await_unused(options, r->name, &t->error)) &&
 	    txn_fill(t, path, options, &s.fill) &&
-	    (s.fill.mode == FILL_IN_PLACE || options->dry_run ||
+	    (s.fill.mode == FILL_IN_PLACE || options->dry_run || r->stay_offline ||
 	     txn_verify_served(t, "its data is restored")))
 		describe_outcome(t, &s);
 	advise_on_state(&t->error, &s);

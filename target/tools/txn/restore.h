@@ -12,6 +12,7 @@
 #ifndef TARGET_TXN_RESTORE_H
 #define TARGET_TXN_RESTORE_H
 
+#include "target/config/config.h"
 #include "target/tools/txn/ops.h"
 
 struct txn_restore {
@@ -26,8 +27,10 @@ struct txn_restore {
 	bool with_wwid;		 /* a LUN that exists gets the identity of the version */
 	void (*announce)(const char *warning); /* before the transfer; may be NULL */
 	bool no_snapshot;
+	bool stay_offline; /* of a new LUN */
 
 	bool incomplete; /* result: a new LUN remains offline until the sequence is repeated */
+	char witness[LU_NAME_MAX + 1]; /* result: its name, if `lun` was a witness's directory */
 };
 
 /* As txn_clone(). t->result also has "version", and "snapshot" with the replaced data or null. */

@@ -234,6 +234,16 @@ struct config *txn_parse(struct txn *t)
 	return cfg;
 }
 
+struct config *txn_parse_quietly(const struct txn *t, const struct edit *text)
+{
+	struct memstream ignored;
+	struct config *cfg =
+		config_parse(t->name, text->text.data, text->text.len, memstream_open(&ignored));
+
+	free(memstream_close(&ignored));
+	return cfg;
+}
+
 /* ---- edits ----------------------------------------------------------------------------------- */
 
 bool txn_edited(struct txn *t, bool ok)

@@ -25,6 +25,10 @@ json_t *txn_own_key(const struct txn *t, const char *section, const char *key);
 const char *txn_key_value(const struct txn_key *keys, unsigned nkeys, const char *name);
 /* Whether the daemon runs on one of two servers in turn. May set t->error. */
 bool txn_is_failover(struct txn *t);
+/* Returns 0 or errno. The socket never listens. */
+int txn_try_bind(const struct config_portal *p, unsigned port);
+/* Whether the portal admits its own address, and so the hosts of that network. */
+bool txn_admits_neighbours(const struct config_portal *p);
 /* txn_confirm() if this server lacks the address, or if the port is in use. port 0: any. */
 void txn_check_listen(struct txn *t, const struct config_portal *p, unsigned port);
 
@@ -71,6 +75,8 @@ int txn_position(const struct txn *t, const yaml_node_t *map, const char *key, c
 bool txn_is_edited(const struct txn *t);
 /* The text as it is now, for config_free(). Returns NULL with t->error set. */
 struct config *txn_parse(struct txn *t);
+/* The same for t->before or t->edit, without an error. */
+struct config *txn_parse_quietly(const struct txn *t, const struct edit *text);
 
 /* ---- edits; on failure they set t->error ----------------------------------------------------- */
 

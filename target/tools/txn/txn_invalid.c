@@ -105,7 +105,7 @@ static void blame_key(struct txn_error *e, const char *error)
 
 void txn_fail_invalid(const struct txn *t, struct txn_error *e, const char *errors)
 {
-	static const char warning[] = "warning: ";
+	static const char warning[] = "warning: ", name[] = "name: ";
 	json_t *lines = txn_lines(errors),
 	       *details = txn_is_edited(t) && !t->verbatim ? json_array() : NULL, *line;
 	const char *first = NULL;
@@ -116,8 +116,14 @@ void txn_fail_invalid(const struct txn *t, struct txn_error *e, const char *erro
 
 		/* A warning is no reason for the refusal, and may be about any part of the file. */
 		if (details && strncmp(error, warning, strlen(warning)) != 0) {
-			json_array_append_new(details, reword(t, error));
-			first = first || e->kind ? first : error;
+			json_t *text = reword(t, error);
+			/* Other errors may follow from it: a LUN with a bad name gets no path. */
+			const bool leads =
+				!strncmp(json_string_value(text) ?: "", name, strlen(name));
+
+			json_array_insert_new(details, leads ? 0 : json_array_size(details), text);
+			if (!e->kind && (leads || !first))
+				first = error;
 		}
 	}
 	txn_fail_details(e, TXN_INVALID, "nothing was changed", details ?: json_incref(lines));

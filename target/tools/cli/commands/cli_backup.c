@@ -22,7 +22,7 @@
 #include "target/user/access.h"
 #include "target/user/directory.h"
 
-enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, TEXT_MAX = 1024 };
+enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, TEXT_MAX = 1024, USUAL_MIN_AGE_S = 7 * 86400 };
 
 /* A member of an object as text. It is valid until the end of the enclosing block. */
 #define TEXT(o, path, format) \
@@ -81,7 +81,8 @@ static int print_output(const struct cli_args *a, json_t *output,
 /* ---- add, set and remove --------------------------------------------------------------------- */
 
 /* A typo or a missing key is to show now, not at night. */
-static bool check_destination(const struct cli_args *a, const char *to, const struct passwd *owner)
+static bool check_destination(const struct cli_args *a, const char *to, const struct passwd *owner,
+			      uint64_t *min_age_s)
 {
 	char *problem = NULL, point[PATH_MAX];
 	json_t *output;
@@ -110,10 +111,31 @@ static bool check_destination(const struct cli_args *a, const char *to, const st
 	output = a->force ? json_null()
 			  : run_job(a, json_pack("{s:s, s:s}", "cmd", "backup check", "source", to),
 				    "connecting");
+	*min_age_s = json_get_int(output, "min_age_s");
 	json_decref(output);
 	if (!output)
 		cli_notice("nothing was changed; add --force if the destination comes later");
 	return output;
+}
+
+/* to: NULL unless the command sets it. A new interval connects only if it is suspect. */
+static bool check_job(const struct cli_args *a, const struct config_backup *b, const char *to,
+		      bool every, const struct passwd *owner)
+{
+	char why[BACKUP_WHY_MAX];
+	uint64_t min_age_s = 0;
+
+	if (b && every && *b->to != '/' && config_backup_too_frequent(b, USUAL_MIN_AGE_S, why))
+		to = b->to;
+	if (to && !check_destination(a, to, owner, &min_age_s)) {
+		cli_blame("", "to");
+		return false;
+	}
+	if (!b || !config_backup_too_frequent(b, min_age_s, why))
+		return true;
+	cli_fail(TXN_REFUSED, "%s: " BACKUP_TOO_FREQUENT_ADVICE, why);
+	cli_blame("", "every");
+	return false;
 }
 
 static void warn_of_same_file_system(const struct config *cfg, const char *job)
@@ -144,14 +166,17 @@ static int edit_job(const struct cli_args *a,
 	const struct passwd *owner;
 	struct config *cfg = NULL;
 	const char *to = NULL;
+	bool every = false;
 	json_t *user;
 	struct txn t;
 	const int status = cli_parse_keys(a, 1, keys) ?: cli_txn_begin(&t, a);
 
 	if (status)
 		return status;
-	for (unsigned i = 0; i < nkeys; i++)
+	for (unsigned i = 0; i < nkeys; i++) {
 		to = strcmp(keys[i].name, "to") ? to : keys[i].value;
+		every |= !strcmp(keys[i].name, "every");
+	}
 	if (op(&t, a->v[0], keys, nkeys))
 		cfg = txn_parse(&t);
 	if (t.error.kind)
@@ -160,8 +185,8 @@ static int edit_job(const struct cli_args *a,
 	owner = getpwnam(json_string_value(user) ?: "");
 	json_decref(user);
 	txn_end(&t); /* the file must not stay locked while ssh connects */
-	if (to && !a->dry_run && !check_destination(a, to, owner)) {
-		cli_blame("", "to");
+	if (!a->dry_run &&
+	    !check_job(a, cfg ? config_backup_named(cfg, a->v[0]) : NULL, to, every, owner)) {
 		config_free(cfg);
 		return EXIT_REFUSED;
 	}
@@ -269,14 +294,30 @@ static void show_versions(FILE *out, json_t *output)
 		fputs("no versions\n", out);
 }
 
+/* Takes over the output. Returns the exit status, which is at least `status`. */
+static int print_versions(const struct cli_args *a, json_t *output, int status)
+{
+	const char *lun;
+	json_t *error;
+
+	json_object_foreach(cli_at(output, "errors"), lun, error) {
+		cli_fail(TXN_FAILED, "%s",
+			 cli_text(error, CLI_TEXT, (char[TEXT_MAX]){ 0 }, TEXT_MAX));
+		status = EXIT_REFUSED;
+	}
+	if (status)
+		cli_error_attach(output);
+	return print_output(a, output, show_versions) ?: status;
+}
+
 int cli_backup_list(const struct cli_args *a)
 {
 	json_t *rq, *answer;
 	int status;
 
 	if (a->n)
-		return print_output(a, run_job(a, request_for(a, "backup versions"), "listing"),
-				    show_versions);
+		return print_versions(a, run_job(a, request_for(a, "backup versions"), "listing"),
+				      0);
 	rq = json_pack("{s:s}", "cmd", "backup list");
 	answer = cli_ask(a->socket, rq);
 	status = print_output(a, answer ? json_incref(cli_result(answer)) : NULL, show_jobs);
@@ -298,9 +339,7 @@ int cli_backup_verify(const struct cli_args *a)
 			 TEXT(v, "name", CLI_TEXT), TEXT(v, "damaged", CLI_TEXT));
 		status = EXIT_REFUSED;
 	}
-	if (status)
-		cli_error_attach(output);
-	return print_output(a, output, show_versions) ?: status;
+	return print_versions(a, output, status);
 }
 
 /* ---- restore and delete ---------------------------------------------------------------------- */

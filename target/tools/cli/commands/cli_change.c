@@ -15,7 +15,9 @@
 #include "target/tools/cli/terminal/cli_table.h"
 #include "target/config/config_text.h"
 #include "target/tools/edit/edit_diff.h"
+#include "target/tools/init/grant.h"
 #include "target/tools/init/infer.h"
+#include "target/tools/init/place.h"
 #include "target/tools/txn/clone.h"
 #include "target/tools/txn/disks.h"
 
@@ -55,7 +57,12 @@ int cli_txn_report(struct txn *t, const struct cli_args *a)
 {
 	const enum txn_error_kind kind = t->error.kind;
 	const char *path = t->shared ? t->name : t->changed->path;
+	struct txn_error rule = { TXN_OK };
 
+	grant_prune_after(t, &rule);
+	if (rule.kind)
+		cli_notice("%s", rule.message);
+	txn_error_free(&rule);
 	if (t->changed->sync_errno)
 		cli_notice("%s: a loss of power may bring the old file back: %s", path,
 			   strerror(t->changed->sync_errno));
@@ -227,7 +234,9 @@ int cli_lun_resize(const struct cli_args *a)
 {
 	struct txn t;
 
-	return CLI_TXN(&t, a, txn_lun_resize(&t, a->v[0], a->n > 1 ? a->v[1] : NULL));
+	return CLI_TXN(&t, a,
+		       txn_lun_resize(&t, a->v[0], a->n > 1 ? a->v[1] : NULL) &&
+			       place_resized_lun(&t));
 }
 
 int cli_lun_offline(const struct cli_args *a)

@@ -10,6 +10,8 @@
 #include <limits.h>
 #include <stdbool.h>
 
+#define CLI_CONTROL "/run/holdfast/control.sock"
+
 struct txn;
 struct txn_clone;
 struct txn_key;
@@ -51,6 +53,9 @@ cli_change_fn cli_portal_add, cli_portal_set, cli_portal_remove, cli_config_set,
 cli_change_fn cli_cluster_convert, cli_cluster_export, cli_cluster_import; /* cli_cluster.c */
 cli_change_fn cli_host_script; /* cli_script.c; it changes nothing */
 cli_change_fn cli_can_stop;    /* cli_can_stop.c; nor does this */
+cli_change_fn cli_recover;     /* cli_recover.c; it starts the daemon itself */
+
+cli_change_fn cli_storage_list; /* cli_storage.c; it changes nothing */
 
 /* cli_pair_change.c. They return only if their script cannot be executed. */
 cli_change_fn cli_pair_status, cli_pair_switch, cli_pair_maintenance, cli_pair_take_over;

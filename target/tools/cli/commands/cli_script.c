@@ -2,6 +2,7 @@
 /* Part of cli_change.h: `host script`. */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "target/base/json.h"
 #include "target/config/config_lookup.h"
@@ -112,7 +113,7 @@ static json_t *expand_wildcards(const json_t *portals, const json_t *addresses)
 /* A portal that listens on all addresses does not say which ones the host can reach. */
 static bool replace_wildcards(const json_t *logins, const json_t *addresses, struct txn_error *e)
 {
-	bool one_path = false;
+	bool one_path = false, unused = json_array_size(addresses);
 	json_t *login;
 	size_t i;
 
@@ -122,17 +123,21 @@ static bool replace_wildcards(const json_t *logins, const json_t *addresses, str
 		if (!has_portal(portals, ANY_IPV4) && !has_portal(portals, ANY_IPV6))
 			continue;
 		if (!json_array_size(addresses))
-			return txn_fail_field(e, TXN_BAD_ARGUMENT, "address",
-					      "a portal listens on all addresses (expected "
-					      "address=ADDRESS,... with each address at which the "
-					      "host reaches this server)");
+			return txn_fail_field(
+				e, TXN_BAD_ARGUMENT, "address",
+				"a portal listens on all addresses, so give each one at which the "
+				"host reaches this server (expected address=ADDRESS,...)");
 		portals = expand_wildcards(portals, addresses);
+		unused = false;
 		one_path |= json_array_size(portals) == 1;
 		json_object_set_new(login, "portals", portals);
 	}
+	if (unused)
+		cli_notice("the address is ignored, because none of the host's portals listens on "
+			   "all addresses");
 	if (one_path)
 		cli_notice("with one address, the script sets up one path and no multipath; if the "
-			   "host has more, list them all: address=ADDRESS,ADDRESS");
+			   "host has more, list them all (address=ADDRESS,ADDRESS)");
 	return true;
 }
 
@@ -152,6 +157,8 @@ static bool print_script(const struct cli_args *a, enum init_platform platform,
 		cli_show_json(stdout, script);
 	else if (script)
 		(void)fputs(json_get_text(script, "text"), stdout);
+	if (script && !a->json && isatty(STDERR_FILENO) && !isatty(STDOUT_FILENO))
+		init_print_usage(stderr, script, "FILE");
 	json_decref(script);
 	json_decref(answer);
 	json_decref(rq);

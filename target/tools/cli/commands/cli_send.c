@@ -74,12 +74,18 @@ static bool may_write(const char *file, bool force)
 {
 	const char *why;
 	struct stat st;
+	int snapshot;
 
 	if (lstat(file, &st))
 		return errno == ENOENT || fail("write", file);
+	snapshot = snapshot_file_lookup(file);
+	if (snapshot && snapshot != -ENOENT) {
+		cli_fail_field(TXN_FILE, "file", SNAPSHOT_FILE_UNKNOWN, file, strerror(-snapshot));
+		return false;
+	}
 	if (!S_ISREG(st.st_mode))
 		why = "is not a regular file; redirect the standard output to write to it";
-	else if (is_snapshot_file(file))
+	else if (!snapshot)
 		why = "belongs to a snapshot; choose another name";
 	else if (is_locked(file))
 		why = "is in use: a daemon serves it, or another program has locked it";

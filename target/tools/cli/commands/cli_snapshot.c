@@ -182,8 +182,8 @@ static void print_rolled_back(const struct cli_args *a, json_t *job)
 int cli_snapshot_rollback(const struct cli_args *a)
 {
 	struct cli_job j = { a, "rolling back",
-			     "the LUN stays offline. When 'holdfast history' shows that the "
-			     "rollback has succeeded, use 'holdfast lun online'" };
+			     "the LUN stays offline. When the rollback has succeeded (see "
+			     "'holdfast history'), bring it online with 'holdfast lun online'" };
 	const struct txn_rollback r = { a->v[0], cli_snapshot_split(a->v[0]),
 					cli_flag(a, "no-snapshot") };
 	const bool online = cli_flag(a, "online");

@@ -230,6 +230,19 @@ void cli_show_forgotten_paths(FILE *out, json_t *result)
 	cli_show_paths(out, result);
 }
 
+void cli_show_admitted(FILE *out, json_t *result)
+{
+	json_t *item;
+	size_t i;
+
+	if (!json_array_size(cli_at(result, "admitted")))
+		(void)fputs("No host to admit.\n", out);
+	json_array_foreach(cli_at(result, "admitted"), i, item)
+		(void)fprintf(out, "%s is admitted\n", json_string_value(item) ?: "");
+	json_array_foreach(cli_at(result, "kept_out"), i, item)
+		(void)fprintf(out, "%s\n", string(item, "text"));
+}
+
 /* Adds "3 of 4 paths", or the state of a host that has none. */
 static void put_paths_text(json_t *h)
 {

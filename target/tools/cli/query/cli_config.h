@@ -12,6 +12,7 @@ void cli_show_hosts(FILE *out, json_t *result);
 void cli_show_host(FILE *out, json_t *result);
 void cli_show_paths(FILE *out, json_t *result);
 void cli_show_forgotten_paths(FILE *out, json_t *result);
+void cli_show_admitted(FILE *out, json_t *result);
 void cli_show_config(FILE *out, json_t *result);
 void cli_show_portals(FILE *out, json_t *result);
 void cli_show_lun(FILE *out, json_t *result);

@@ -6,6 +6,7 @@
 
 #include "target/base/json.h"
 #include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_hints.h"
 #include "target/tools/cli/terminal/cli_json.h"
 #include "target/tools/cli/terminal/cli_table.h"
 
@@ -18,8 +19,10 @@ enum { NAMED_MAX = 2 }; /* registrations of each kind that a line shows; it coun
 
 void cli_show_json(FILE *out, json_t *r)
 {
-	char *text = json_line(r, cli_json_mode() == CLI_JSON_LINES ? 0 : JSON_INDENT(2));
+	char *text;
 
+	cli_hints_apply(r);
+	text = json_line(r, cli_json_mode() == CLI_JSON_LINES ? 0 : JSON_INDENT(2));
 	fprintf(out, "%s\n", text ? text : "");
 	free(text);
 }

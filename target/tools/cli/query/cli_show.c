@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "target/base/json.h"
 #include "target/config/config_diff.h"
 #include "target/tools/cli/terminal/cli_table.h"
 #include "target/tools/cli/query/cli_problems.h"
@@ -190,6 +191,65 @@ static void show_backups(FILE *out, json_t *backups)
 	fputc('\n', out);
 }
 
+static void show_copy_place(FILE *out, const char **label, json_t *place)
+{
+	static const char *const texts[][2] = {
+		{ "pending", "being written" },
+		{ "older", "as of its last backup" },
+		{ "unknown", "with each backup" },
+		{ "unsupported", "none, until Holdfast is upgraded there" },
+		{ "unused", "none" },
+	};
+	const char *state = json_get_text(place, "state"), *text = TEXT(place, "state", CLI_TEXT);
+
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+		text = strcmp(state, texts[i][0]) ? text : texts[i][1];
+	fprintf(out, "%-18s%s: %s", *label, TEXT(place, "path", CLI_TEXT), text);
+	*label = "";
+	if (json_is_string(cli_at(place, "error")))
+		fprintf(out, " (%s)\n", TEXT(place, "error", CLI_TEXT));
+	else if (!strncmp(text, "none", strlen("none")) || !strcmp(state, "pending"))
+		fputc('\n', out);
+	else if (json_is_true(cli_at(place, "secrets")))
+		fputs(", with secrets\n", out);
+	else if (json_is_false(cli_at(place, "wants_secrets")))
+		fprintf(out,
+			", without secrets:\n%20s'holdfast backup set %s secrets=on' adds them\n",
+			"", TEXT(place, "job", CLI_TEXT));
+	else
+		fprintf(out, ", without secrets:\n%20sits file system ignores mode 0600\n", "");
+}
+
+static void show_config_copy(FILE *out, json_t *copy)
+{
+	const json_t *unreadable = cli_at(copy, "unreadable");
+	const char *label = "config copies";
+	bool elsewhere = false;
+	json_t *place;
+	size_t i;
+
+	if (json_is_true(cli_at(copy, "held"))) {
+		fprintf(out, "%-18snone during a recovery or a rehearsal\n", label);
+		return;
+	}
+	json_array_foreach(cli_at(copy, "directories"), i, place) {
+		show_copy_place(out, &label, place);
+		elsewhere |= !strcmp(json_get_text(place, "state"), "current") &&
+			     json_is_false(cli_at(place, "root_file_system"));
+	}
+	json_array_foreach(cli_at(copy, "destinations"), i, place) {
+		show_copy_place(out, &label, place);
+		elsewhere = true;
+	}
+	if (!elsewhere && json_is_true(cli_at(copy, "current")))
+		fprintf(out, "%18sonly on the system disk; a backup job adds a copy\n", "");
+	if (!json_array_size(unreadable))
+		return;
+	fprintf(out, "%18swithout files that the daemon cannot read: ", "");
+	show_names(out, unreadable, json_array_size(unreadable));
+	fputc('\n', out);
+}
+
 void cli_show_notified(FILE *out, json_t *result)
 {
 	json_t *sent = cli_at(result, "sent");
@@ -297,6 +357,7 @@ void cli_show_status(FILE *out, json_t *r)
 	show_space(out, cli_at(r, "space"));
 	show_snapshots(out, cli_at(r, "snapshots"));
 	show_backups(out, cli_at(r, "backups"));
+	show_config_copy(out, cli_at(r, "config_copy"));
 	fprintf(out, "%-18s%s of %s\n", "buffers", TEXT(r, "buffers.used", CLI_SIZE),
 		TEXT(r, "buffers.budget", CLI_SIZE));
 	fprintf(out, "%-18s%lld\n\n", "log lines dropped", number(r, "log_dropped"));
@@ -462,6 +523,12 @@ static const struct cli_column lun_cols[] = {
 	{ "BACKING STORE", "backing_store", CLI_PATH, 9, true },
 };
 
+static const struct cli_column brief_lun_cols[] = {
+	{ "TARGET", "target", CLI_NAME, 2 }, { "LUN", "lun", CLI_COUNT, 2 },
+	{ "NAME", "name", CLI_NAME },	     { "SIZE", "size", CLI_DISK, 1 },
+	{ "STATE", "state", CLI_TEXT },
+};
+
 static void show_backing_files(FILE *out, json_t *l)
 {
 	char path[4096];
@@ -479,7 +546,10 @@ void cli_show_luns(FILE *out, json_t *r)
 	json_t *rows = cli_at(r, "luns"), *l;
 	size_t i;
 
-	if (json_array_size(rows))
+	l = json_array_get(rows, 0);
+	if (json_object_get(l, "served") && !json_object_get(l, "state_text")) /* --brief */
+		cli_table(out, "", brief_lun_cols, NCOLS(brief_lun_cols), rows);
+	else if (json_array_size(rows))
 		cli_table(out, "", lun_cols, NCOLS(lun_cols), rows);
 	else
 		fputs("no LUNs\n", out);

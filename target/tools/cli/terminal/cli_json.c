@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "target/base/json.h"
+#include "target/tools/cli/terminal/cli_hints.h"
 
 static enum cli_json mode;
 static bool to_stderr;
@@ -42,8 +43,10 @@ void cli_json_avoid_stdout(void)
 void cli_json_line(json_t *object)
 {
 	FILE *out = to_stderr ? stderr : stdout;
-	char *line = json_line(object, 0);
+	char *line;
 
+	cli_hints_apply(object);
+	line = json_line(object, 0);
 	(void)fprintf(out, "%s\n", line ?: "");
 	(void)fflush(out);
 	free(line);

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The command and the warnings for hosts that are kept out after a recovery (manage/admission.h).
+ * Any thread but a reactor, within a visit.
+ */
+#ifndef TARGET_CONTROL_HOST_ADMISSION_H
+#define TARGET_CONTROL_HOST_ADMISSION_H
+
+#include <jansson.h>
+
+struct control_request;
+
+json_t *control_host_admit(struct control_request *rq); /* may block */
+/* Appends one to the array for each such host that an ACL would still let in. */
+void host_admission_warnings(json_t *warnings);
+
+#endif

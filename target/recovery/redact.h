@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a configuration copy (copy.h) may contain where others can read it. Pure; any thread. */
+#ifndef TARGET_RECOVERY_REDACT_H
+#define TARGET_RECOVERY_REDACT_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/*
+ * Returns a new, sealed copy without the SSH keys, and without all other secrets unless
+ * keep_secrets is set. NULL: memory is out, or the text is no YAML.
+ */
+json_t *recovery_copy_redact(const json_t *copy, bool keep_secrets);
+
+#endif

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Part of cli_change.h: the arguments of `holdfast recover`, and the confirmation of its plan. */
+#include <ctype.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+#include "target/config/config_backup.h"
+#include "target/config/config_check.h"
+#include "target/tools/cli/commands/cli_job.h"
+#include "target/tools/cli/query/cli_ask.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/recover/recover.h"
+
+enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
+
+/* A new string, without redundant slashes if it is a path; NULL if it is empty or not UTF-8. */
+static json_t *normal_text(const char *text)
+{
+	char *normal = *text == '/' ? path_join("/", text) : must_strdup(text);
+	json_t *string = *text ? json_string(normal) : NULL;
+
+	free(normal);
+	return string;
+}
+
+static bool take_argument(struct recover *r, const char *text, bool first)
+{
+	char *from = must_strdup(text), *to = first ? NULL : strchr(from, '=');
+	struct destination_address address;
+	bool valid;
+
+	if (to) {
+		*to++ = '\0';
+		valid = (*from != '/' || *to == '/' || text_destination(to, &address)) &&
+			!json_array_append_new(r->mappings,
+					       json_pack("{s:o, s:o}", "from", normal_text(from),
+							 "to", normal_text(to)));
+	} else {
+		valid = text_destination(text, &address) &&
+			!json_array_append_new(r->sources, normal_text(text));
+	}
+	free(from);
+	return valid || txn_fail_field(&r->error, TXN_BAD_ARGUMENT, "source",
+				       "found \"%.100s\" (expected " DESTINATION_FORMS
+				       ", and then also OLD=NEW with absolute paths)",
+				       text);
+}
+
+static bool take_arguments(struct recover *r, const struct cli_args *a)
+{
+	for (int i = 0; i < a->n; i++)
+		if (!take_argument(r, a->v[i], !i))
+			return false;
+	if (!a->n && (r->plan_id || r->rehearsal || r->hosts_restarted || a->dry_run))
+		return txn_fail_field(&r->error, TXN_BAD_ARGUMENT, "source",
+				      "SOURCE is missing (expected " DESTINATION_FORMS ")");
+	if (cli_flag(a, "rehearsal") != cli_flag(a, "into") ||
+	    (cli_flag(a, "into") && cli_flag(a, "config")))
+		return txn_fail_field(
+			&r->error, TXN_BAD_ARGUMENT, "--into",
+			"expected --rehearsal with --into DIRECTORY, and without --config");
+	return *r->config == '/' ||
+	       txn_fail_field(&r->error, TXN_BAD_ARGUMENT, r->rehearsal ? "--into" : "--config",
+			      "found \"%.100s\" (expected an absolute path)",
+			      r->rehearsal ?: r->config);
+}
+
+static bool confirm_plan(struct recover *r, const struct cli_args *a)
+{
+	json_t *obstacles = json_object_get(r->plan, "obstacles");
+	const char *id = json_get_text(r->plan, "id");
+	char answer[16];
+
+	if (!a->json && r->stage != RECOVER_COMPLETE &&
+	    (a->dry_run || (!r->plan_id && r->stage == RECOVER_NEW)))
+		recover_print_plan(stdout, r->plan);
+	(void)fflush(stdout);
+	if (json_array_size(obstacles))
+		return txn_fail_details(&r->error, TXN_REFUSED, "nothing was changed",
+					json_incref(obstacles));
+	if (r->plan_id && strcmp(r->plan_id, id) != 0)
+		return txn_fail_advice(&r->error, TXN_CONFLICT,
+				       "it has changed, so read it again (with --dry-run)",
+				       "the plan is not the one with this ID");
+	if (a->dry_run || r->plan_id || r->stage != RECOVER_NEW)
+		return true;
+	if (a->json || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
+		return txn_fail_field(&r->error, TXN_REFUSED, "--plan",
+				      "nothing was changed: read the plan, then add --plan %s", id);
+	(void)fputs("Apply this plan? Type yes: ", stderr);
+	return (fgets(answer, sizeof(answer), stdin) && !strcmp(answer, "yes\n")) ||
+	       txn_fail(&r->error, TXN_REFUSED, "nothing was changed");
+}
+
+static void announce_lun(void *job, const char *lun)
+{
+	cli_job_clear(job);
+	if (!((struct cli_job *)job)->args->json)
+		cli_notice("restored LUN %s", lun);
+}
+
+/* Errors quote the copy, and only their details are printed without control characters. */
+static void make_printable(char *text)
+{
+	for (; text && *text; text++) {
+		const bool c1 = text[0] == '\xc2' && (text[1] & 0xe0) == 0x80;
+
+		if (c1)
+			*text++ = '?';
+		if (c1 || (iscntrl((unsigned char)*text) && *text != '\n'))
+			*text = '?';
+	}
+}
+
+static int report_outcome(struct recover *r, const struct cli_args *a, bool planned)
+{
+	cli_error_keep(&r->error);
+	make_printable(r->error.message);
+	make_printable(r->error.advice);
+	cli_print_error(&r->error);
+	if (planned && r->error.kind && r->stage == RECOVER_INSTALLED)
+		cli_notice("the recovery is incomplete: repeat this command to continue it");
+	if (a->json && (planned || (r->copies && r->error.kind))) {
+		json_put_bool(r->plan, "dry_run", a->dry_run);
+		json_put_bool(r->plan, "complete", r->stage == RECOVER_COMPLETE);
+		if (r->error.kind)
+			cli_error_attach(r->plan);
+		cli_show_json(stdout, r->plan);
+	} else if (r->stage == RECOVER_COMPLETE) {
+		recover_print_result(stdout, r->plan);
+	}
+	if (!r->error.kind)
+		return 0;
+	return r->error.kind == TXN_BAD_ARGUMENT ? EXIT_USAGE : EXIT_REFUSED;
+}
+
+static void show_survey(struct recover *r, const struct cli_args *a)
+{
+	json_t *survey = recover_survey(r);
+
+	if (!r->error.kind && a->json)
+		cli_show_json(stdout, survey);
+	else if (!r->error.kind)
+		recover_print_survey(stdout, survey);
+	json_decref(survey);
+}
+
+int cli_recover(const struct cli_args *a)
+{
+	char *into = cli_flag(a, "into") ? path_join(".", cli_given(a, "into")) : NULL;
+	const char *file = cli_given(a, "config") ?: RECOVER_CONFIG;
+	char *config = path_join(into ?: ".", into ? "rehearsal.yaml" : file);
+	struct recover r = { .sources = json_array(),
+			     .mappings = json_array(),
+			     .config = config,
+			     .rehearsal = into,
+			     .server = cli_given(a, "server"),
+			     .generation = cli_given(a, "generation"),
+			     .user = cli_given(a, "user"),
+			     .plan_id = cli_given(a, "plan"),
+			     .hosts_restarted = cli_flag(a, "hosts-restarted"),
+			     .with_wwid = cli_flag(a, "with-wwid"),
+			     .force = a->force };
+	struct cli_args daemon = { .json = a->json };
+	struct cli_job job = { &daemon, "restoring" };
+	bool planned;
+	int status;
+
+	(void)signal(SIGPIPE, SIG_IGN);
+	if (take_arguments(&r, a) && !a->n)
+		show_survey(&r, a);
+	planned = !r.error.kind && a->n && recover_plan(&r);
+	if (planned && (r.hosts_restarted || r.stage == RECOVER_NEW))
+		json_put_bool(r.plan, "hosts_restarted", r.hosts_restarted);
+	if (planned && confirm_plan(&r, a) && !a->dry_run && r.stage != RECOVER_COMPLETE &&
+	    (r.stage == RECOVER_INSTALLED || recover_install(&r))) {
+		daemon.socket = json_get_text(r.plan, "control");
+		recover_serve(&r, cli_job_begin(&job), announce_lun);
+		cli_job_clear(&job);
+	}
+	status = report_outcome(&r, a, planned);
+	recover_free(&r);
+	free(config);
+	free(into);
+	cli_job_end(&job);
+	return status;
+}

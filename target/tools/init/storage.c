@@ -1,0 +1,373 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/init/storage.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <mntent.h>
+#include <stdlib.h>
+#include <sys/statvfs.h>
+
+#include "target/base/json.h"
+#include "target/base/size_text.h"
+#include "target/base/sysfs.h"
+#include "target/config/config_check.h"
+#include "target/config/config_look.h"
+#include "target/state/device_id.h"
+#include "target/tools/init/devices.h"
+#include "target/tools/init/plan.h"
+
+/* Not the mount point itself, which also exists while the file system is not mounted. */
+#define SUBDIRECTORY "holdfast"
+#define MOUNTS	     "/proc/self/mounts"
+
+enum { SMALL_DISK = 1 << 30 }; /* bytes; up to this size, the system disk is not worth a warning */
+
+/* The best first. */
+enum rank { CONFIGURED, FILE_SYSTEM, DEVICE, DOUBTFUL, SYSTEM, SYSTEM_DEVICE, UNAVAILABLE };
+
+struct survey {
+	const struct config *c;
+	const char *data_dir;
+	dev_t data_fs;
+	bool failover;
+	json_t *stores;
+	json_t *seen; /* device numbers, as keys */
+};
+
+static bool matches(const char *text, const char *pattern)
+{
+	return !fnmatch(pattern, text, FNM_EXTMATCH);
+}
+
+static bool is_below(const char *path, const char *dir)
+{
+	const size_t len = dir[1] ? strlen(dir) : 0;
+
+	return !strncmp(path, dir, len) && (!path[len] || path[len] == '/');
+}
+
+/* The real path, or that of the nearest parent that exists; NULL after an error. To be freed. */
+static char *existing_part(const char *path)
+{
+	char *rest = must_strdup(path), *real;
+
+	while (!(real = realpath(rest, NULL)) && errno == ENOENT && strlen(rest) > 1) {
+		char *parent = path_dir(rest);
+
+		free(rest);
+		rest = parent;
+	}
+	free(rest);
+	return real;
+}
+
+static dev_t file_system_of(const char *path)
+{
+	char *real = existing_part(path);
+	struct stat st;
+	const dev_t fs = real && !stat(real, &st) ? st.st_dev : 0;
+
+	free(real);
+	return fs;
+}
+
+/* The device of the file system at a real path. btrfs has a number of its own, but names it. */
+static dev_t device_below(const char *real)
+{
+	const dev_t fs = file_system_of(real);
+	FILE *mounts = major(fs) ? NULL : setmntent(MOUNTS, "re");
+	char strings[3 * PATH_MAX];
+	struct mntent m;
+	dev_t dev = 0;
+
+	while (mounts && getmntent_r(mounts, &m, strings, sizeof(strings)))
+		if (is_below(real, m.mnt_dir) && (m.mnt_dir[1] || fs == file_system_of("/")))
+			dev = is_below(m.mnt_fsname, "/dev") ? device_at(m.mnt_fsname) : 0;
+	if (mounts)
+		endmntent(mounts);
+	return dev ?: fs;
+}
+
+static bool is_on_system_disk(dev_t dev)
+{
+	return device_shares_disk(dev, device_below("/"));
+}
+
+bool storage_answers(const char *path)
+{
+	char *below = path_join(path, ".holdfast-none"); /* so that no disk is opened */
+	struct look f;
+	const bool does = look_at(&(const struct config_lun){ .path = below }, &f);
+
+	free(below);
+	return does;
+}
+
+bool storage_is_proposed(const char *dir)
+{
+	char *point = path_dir(dir), *above = path_dir(point);
+	const bool is = !strcmp(basename(dir), SUBDIRECTORY) &&
+			file_system_of(point) != file_system_of(above);
+
+	free(above);
+	free(point);
+	return is;
+}
+
+/* ---- warnings -------------------------------------------------------------------------------- */
+
+static void warn_of_space(json_t *warnings, const char *subject, const char *real,
+			  const struct stat *st, uint64_t size)
+{
+	const uint64_t has = S_ISREG(st->st_mode) ? (uint64_t)st->st_blocks * 512 : 0;
+	char want[32], room[32];
+	struct statvfs v;
+
+	if (statvfs(real, &v) || !v.f_blocks || size <= has + (uint64_t)v.f_bavail * v.f_frsize)
+		return;
+	size_text(has + (uint64_t)v.f_bavail * v.f_frsize, room, sizeof(room));
+	json_array_append_new(warnings,
+			      json_sprintf("%s can grow to %s, but the file system has room for "
+					   "only %s: hosts cannot write once it is full",
+					   subject, size_text(size, want, sizeof(want)), room));
+}
+
+/* Many virtual disks are like this, so it is no reason to refuse. */
+static void warn_of_slot(json_t *warnings, const char *subject, dev_t dev)
+{
+	char link[DEVICE_LINK_MAX];
+
+	if (device_stable_link(dev, link, sizeof(link)) && is_below(link, "/dev/disk/by-path"))
+		json_array_append_new(
+			warnings, json_sprintf("%s will be on a device without a serial number: "
+					       "another disk in its slot can be mistaken for it",
+					       subject));
+}
+
+void storage_warn(json_t *warnings, const char *subject, const char *path, uint64_t size)
+{
+	char *real = existing_part(path);
+	struct stat st;
+
+	if (real && !stat(real, &st)) {
+		const bool device = S_ISBLK(st.st_mode), root = st.st_dev == file_system_of("/");
+
+		if (S_ISREG(st.st_mode) && !size)
+			size = (uint64_t)st.st_size;
+		if (device ? is_on_system_disk(st.st_rdev)
+			   : size > SMALL_DISK && is_on_system_disk(device_below(real)))
+			json_array_append_new(
+				warnings,
+				json_sprintf("%s will be on the system disk: hosts can %s the "
+					     "server's operating system",
+					     subject,
+					     root && !device ? "use up the space of"
+							     : "slow down"));
+		if (device)
+			warn_of_slot(warnings, subject, st.st_rdev);
+		else
+			warn_of_space(warnings, subject, real, &st, size);
+	}
+	free(real);
+}
+
+/* ---- the list -------------------------------------------------------------------------------- */
+
+static bool is_first_sight(struct survey *s, dev_t dev, const char *kind)
+{
+	char key[48];
+
+	(void)snprintf(key, sizeof(key), "%s %llx", kind, (unsigned long long)dev);
+	return !json_object_get(s->seen, key) && !json_object_set_new(s->seen, key, json_true());
+}
+
+/* Takes over the store, and inserts it by rank and free space. obstacle may be NULL. */
+static void add_store(struct survey *s, json_t *store, enum rank rank, const char *obstacle)
+{
+	size_t at = 0;
+
+	if (obstacle) {
+		rank = UNAVAILABLE;
+		json_array_clear(json_object_get(store, "notes"));
+	}
+	json_put_string(store, "obstacle", obstacle);
+	json_put_int(store, "rank", rank);
+	for (const json_t *o; (o = json_array_get(s->stores, at)); at++)
+		if (json_get_int(o, "rank") > rank ||
+		    (json_get_int(o, "rank") == rank &&
+		     json_get_int(o, "free") < json_get_int(store, "free")))
+			break;
+	json_array_insert_new(s->stores, at, store);
+}
+
+static json_t *new_store(const char *kind, const char *name, const char *path, const char *type,
+			 bool system)
+{
+	return json_pack("{s:s, s:o, s:o, s:o, s:b, s:[]}", "kind", kind, "name", json_text(name),
+			 "path", json_text(path), "type", json_text(type), "system", system,
+			 "notes");
+}
+
+static void add_note(json_t *store, const char *text)
+{
+	json_array_append_new(json_object_get(store, "notes"), json_string(text));
+}
+
+static bool has_backups(const struct config *c, const char *point)
+{
+	for (unsigned i = 0; c && point[1] && i < c->nbackups; i++)
+		if (is_below(c->backups[i].to, point))
+			return true;
+	return false;
+}
+
+static bool is_in_fstab(const char *point)
+{
+	FILE *table = setmntent("/etc/fstab", "re");
+	char strings[3 * PATH_MAX];
+	struct mntent m;
+	bool is = false;
+
+	while (table && !is && getmntent_r(table, &m, strings, sizeof(strings))) {
+		char *dir = path_join("/", m.mnt_dir);
+
+		is = !strcmp(dir, point) && !hasmntopt(&m, "noauto");
+		free(dir);
+	}
+	if (table)
+		endmntent(table);
+	return is;
+}
+
+/* backends/file/file_mode.c decides about direct I/O. */
+static void describe_file_system(const struct survey *s, json_t *store, const struct mntent *m)
+{
+	const bool copies = !matches(m->mnt_type, "@(xfs|btrfs|bcachefs)") ||
+			    look_snapshots_are_copies(&(struct config_lun){ .path = m->mnt_dir });
+
+	add_note(store, matches(m->mnt_type, "@(xfs|ext[234])")
+				? "Fast: it uses direct I/O."
+				: "Slower: it uses the server's page cache.");
+	add_note(store, copies ? "Each snapshot is a full copy."
+			       : "Snapshots need space only for changes.");
+	if (has_backups(s->c, m->mnt_dir))
+		add_note(store, "It holds backups, which would be lost together with the disk.");
+	if (m->mnt_dir[1] && !s->failover && strcmp(m->mnt_type, "zfs") != 0 &&
+	    !is_in_fstab(m->mnt_dir))
+		add_note(store, "It may not be mounted after a reboot: /etc/fstab does not do it.");
+}
+
+static enum rank rank_of(const struct survey *s, const struct mntent *m, bool has_data_dir)
+{
+	if (is_on_system_disk(device_below(m->mnt_dir)))
+		return SYSTEM;
+	if (has_data_dir)
+		return CONFIGURED;
+	return has_backups(s->c, m->mnt_dir) || matches(m->mnt_type, "nfs*") ? DOUBTFUL
+									     : FILE_SYSTEM;
+}
+
+static void add_file_system(struct survey *s, const struct mntent *m)
+{
+	/* The unit's ProtectSystem= makes the first four read-only. */
+	const bool suits = matches(m->mnt_type, "@(xfs|ext[234]|btrfs|bcachefs|zfs|nfs|nfs4)") &&
+			   !matches(m->mnt_dir, "/?(@(boot|efi|etc|usr|run)?(/*)|?(var/)tmp)");
+	const char *obstacle = NULL;
+	struct statvfs v;
+	struct stat st;
+	json_t *store;
+	char *dir;
+
+	if ((!suits && !is_below(s->data_dir, m->mnt_dir)) || !strcmp(m->mnt_type, "autofs") ||
+	    !storage_answers(m->mnt_dir) || stat(m->mnt_dir, &st) || !S_ISDIR(st.st_mode) ||
+	    statvfs(m->mnt_dir, &v) ||
+	    (st.st_dev != s->data_fs && (!suits || st.st_dev == file_system_of("/"))) ||
+	    !is_first_sight(s, st.st_dev, "mount"))
+		return;
+	dir = path_join(m->mnt_dir, SUBDIRECTORY);
+	store = new_store("filesystem", m->mnt_dir, st.st_dev == s->data_fs ? s->data_dir : dir,
+			  m->mnt_type, is_on_system_disk(device_below(m->mnt_dir)));
+	json_put_int(store, "size", (uint64_t)v.f_blocks * v.f_frsize);
+	json_put_int(store, "free", (uint64_t)v.f_bavail * v.f_frsize);
+	describe_file_system(s, store, m);
+	if (v.f_flag & ST_RDONLY)
+		obstacle = "it is read-only";
+	else if (s->failover && st.st_dev != s->data_fs)
+		obstacle = "it does not move to the other server";
+	add_store(s, store, rank_of(s, m, st.st_dev == s->data_fs), obstacle);
+	free(dir);
+}
+
+static bool add_file_systems(struct survey *s)
+{
+	FILE *mounts = setmntent(MOUNTS, "re");
+	char strings[3 * PATH_MAX];
+	struct mntent m;
+
+	s->data_fs = storage_answers(s->data_dir) ? file_system_of(s->data_dir) : 0;
+	while (mounts && getmntent_r(mounts, &m, strings, sizeof(strings)))
+		add_file_system(s, &m);
+	return mounts && endmntent(mounts);
+}
+
+static void add_device(struct survey *s, const json_t *row)
+{
+	const char *name = json_get_text(row, "name");
+	const dev_t dev = device_at(name);
+	struct device_verdict v;
+	bool empty, system;
+	json_t *store;
+
+	if (!dev || !json_get_int(row, "size") || matches(name, "/dev/@(zram|sr|fd)[0-9]*") ||
+	    !is_first_sight(s, dev, "device"))
+		return;
+	empty = device_examine(name, s->c, NULL, &v);
+	system = is_on_system_disk(dev);
+	store = new_store("device", name, *v.path ? v.path : name, json_get_text(row, "type"),
+			  system);
+	json_put_int(store, "size", json_get_int(row, "size"));
+	json_put_int(store, "free", empty ? json_get_int(row, "size") : 0);
+	add_note(store, "Fast: all of it becomes one disk, with direct I/O.");
+	add_note(store, "Each snapshot is a full copy, and needs space on a file system.");
+	add_store(s, store, system ? SYSTEM_DEVICE : DEVICE, empty ? NULL : v.obstacle);
+}
+
+static bool add_devices(struct survey *s)
+{
+	char *text =
+		device_tool_output((const char *[]){ "lsblk", "--json", "--list", "--bytes",
+						     "--paths", "--output=NAME,TYPE,SIZE", NULL });
+	json_t *all = text ? json_loads(*text ? text : "{}", 0, NULL) : NULL, *row;
+	const bool listed = all;
+	size_t i;
+
+	json_array_foreach(json_object_get(all, "blockdevices"), i, row)
+		add_device(s, row);
+	json_decref(all);
+	free(text);
+	return listed;
+}
+
+json_t *storage_list(const struct config *c, bool failover)
+{
+	struct survey s = { .c = c,
+			    .data_dir = c ? c->data_dir : INIT_DATA_DIR,
+			    .failover = failover,
+			    .stores = json_array(),
+			    .seen = json_object() };
+	const bool gateway = c && c->cluster.name;
+	json_t *warnings = json_array(), *store;
+	size_t i;
+
+	if (!gateway && !add_file_systems(&s))
+		json_array_append_new(warnings, json_string("cannot read " MOUNTS));
+	/* The probe of a device could make a takeover fail, which needs it exclusively. */
+	if (!gateway && !failover && !add_devices(&s))
+		json_array_append_new(warnings, json_string("devices are missing: lsblk failed"));
+	json_array_foreach(s.stores, i, store)
+		json_object_del(store, "rank");
+	json_decref(s.seen);
+	return json_pack("{s:o, s:o, s:o}", "data_dir", json_text(gateway ? NULL : s.data_dir),
+			 "stores", s.stores, "warnings", warnings);
+}

@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Part of steps.h: what the daemon's user gets. The copy alone is no reason to give a path away: it
+ * must be new, or have a mark, a copy or versions of this server.
+ */
+#include "target/base/hex.h"
+#include "target/config/config_backup.h"
+#include "target/recovery/copy.h"
+#include "target/repository/mounts.h"
+#include "target/state/mark.h"
+#include "target/state/state_file.h"
+#include "target/tools/init/devices.h"
+#include "target/tools/init/grant.h"
+#include "target/tools/recover/steps.h"
+#include "target/user/access.h"
+#include "target/user/directory.h"
+
+/* Without links, as far as it exists. To be freed. */
+static char *resolve(const char *path)
+{
+	char *real = realpath(path, NULL), *dir, *parent;
+
+	if (real || !strrchr(path, '/') || !path[1])
+		return real ?: must_strdup(path);
+	dir = path_dir(path);
+	parent = resolve(dir);
+	real = path_join(parent, strrchr(path, '/') + 1);
+	free(parent);
+	free(dir);
+	return real;
+}
+
+/* scope: "file", "directory" or "tree". The last two are created. */
+static void will_give(struct recover *r, const char *path, const char *scope)
+{
+	char *real = resolve(path), *config = resolve(r->config);
+
+	if (user_is_system_directory(real) || strstr(config, PATH_IN(real, "")) == config)
+		recover_offer(recover_obstacle(r,
+					       "%s cannot belong to the daemon's user" USAGE
+					       ": map it with OLD=NEW",
+					       real),
+			      path, "");
+	else
+		recover_add(r, "owners",
+			    json_pack("{s:o, s:s}", "path", json_text(real), "scope", scope));
+	free(config);
+	free(real);
+}
+
+static void give_unless_link(struct recover *r, const char *path)
+{
+	struct stat st;
+
+	if (lstat(path, &st))
+		recover_io(r, errno == ENOENT ? 0 : -errno, "look up", path);
+	else if (S_ISDIR(st.st_mode) || (S_ISREG(st.st_mode) && st.st_nlink == 1))
+		will_give(r, path, S_ISDIR(st.st_mode) ? "tree" : "file");
+}
+
+static void give_copies(struct recover *r, const char *dir)
+{
+	json_t *names = NULL, *name;
+	size_t i;
+
+	if (recover_exists(r, dir, NULL))
+		recover_io(r, recovery_copy_names(dir, &names), "read", dir);
+	json_array_foreach(names, i, name)
+		if (strstr(json_string_value(name), json_get_text(r->copy, "server")))
+			give_unless_link(r, PATH_IN(dir, json_string_value(name)));
+	json_decref(names);
+}
+
+static void give_directory(struct recover *r, const char *dir, const char *scope, bool needed)
+{
+	char *real = resolve(dir);
+	struct stat st;
+	const bool exists = recover_exists(r, real, &st);
+
+	/* Everybody can use a directory such as /var/tmp, and put a copy there. */
+	if (exists && st.st_mode & S_ISVTX && st.st_mode & S_IWOTH) {
+		give_copies(r, real);
+	} else if (!exists || st.st_uid == r->cfg->uid || directory_is_new(real) ||
+		   recover_has_copy(r, real)) {
+		will_give(r, real, scope);
+		give_copies(r, real);
+	} else if (needed) {
+		recover_offer(recover_obstacle(r,
+					       "%s has other files, so it is not given to %s" USAGE
+					       ": change its owner, or map it with OLD=NEW",
+					       real, r->cfg->user),
+			      dir, "");
+	}
+	free(real);
+}
+
+static void add_udev_rule(struct recover *r, const char *path)
+{
+	const char *user = r->cfg->user;
+	char *real = resolve(path);
+
+	/* A rule for a name such as /dev/sdb could give another disk away after a reboot. */
+	if (strncmp(path, "/dev/", 5) != 0 || !strcmp(real, path) ||
+	    path[strspn(path, DEVICE_PLAIN)] || user[strspn(user, DEVICE_PLAIN)] ||
+	    strlen(path) >= DEVICE_LINK_MAX)
+		recover_note(r,
+			     "%s needs a udev rule to keep its owner" USAGE
+			     ": see USER in holdfastd(8)",
+			     path);
+	else
+		recover_say(r, "udev_rules", NULL, GRANT_RULE, path + 5, user);
+	free(real);
+}
+
+static void give_snapshots(struct recover *r, const struct config_lun *l)
+{
+	char name[40] = "lu-", beside[PATH_MAX];
+	const char *dir = l->snapshots.dir ?: PATH_IN(r->cfg->data_dir, "snapshots");
+
+	hex_put(name + 3, l->uuid, sizeof(l->uuid));
+	if (recover_exists(r, PATH_IN(dir, name), NULL)) {
+		will_give(r, dir, "directory");
+		give_unless_link(r, PATH_IN(dir, name));
+	} else if (l->snapshots.dir) {
+		give_directory(r, dir, "directory", false);
+	}
+	if (snprintf(beside, sizeof(beside), "%s.snapshots", l->path) < PATH_MAX)
+		give_unless_link(r, beside);
+}
+
+static void give_disk(struct recover *r, const json_t *lun, const struct config_lun *l)
+{
+	const bool surviving = recover_fate(lun) == FATE_SURVIVING;
+	char *dir = path_dir(l->path);
+	struct stat st;
+
+	if (json_object_get(lun, "device")) {
+		will_give(r, l->path, "file");
+		add_udev_rule(r, l->path);
+	} else {
+		give_directory(r, dir, "directory", !surviving);
+		/* A read-only file has no mark, so it could be any file of the system. */
+		if (surviving && (!l->readonly || recover_lun_argument(r, l->name, "keep") ||
+				  (!lstat(l->path, &st) && S_ISREG(st.st_mode) &&
+				   !(st.st_mode & S_IROTH) && recover_has_copy(r, dir))))
+			will_give(r, l->path, "file");
+	}
+	give_snapshots(r, l);
+	free(dir);
+}
+
+static void give_destinations(struct recover *r)
+{
+	json_t *versions, *v;
+	const char *place;
+	size_t i;
+
+	json_object_foreach(r->places, place, versions) {
+		if (*place != '/')
+			continue;
+		give_directory(r, place, "directory", false);
+		json_array_foreach(versions, i, v) {
+			const char *name = json_get_text(v, "directory");
+
+			if (member_is(json_array_get(versions, i + 1), "directory", name))
+				continue;
+			will_give(r, place, "directory");
+			give_unless_link(r, PATH_IN(place, name));
+		}
+	}
+}
+
+/* One that was lost with the server, or is a new disk. */
+static void give_new_destination(struct recover *r, const char *to)
+{
+	char point[PATH_MAX], *parent = path_dir(to);
+
+	if (mount_check(to, point) == MOUNT_OK && recover_exists(r, parent, NULL))
+		will_give(r, to, "directory");
+	recover_note(r, "%s has no backups: check its mount and owner before the next one", to);
+	free(parent);
+}
+
+bool recover_plan_owners(struct recover *r)
+{
+	const struct config *c = r->cfg;
+	char marks[PATH_MAX];
+	json_t *lun;
+	size_t i;
+
+	if (!c->uid)
+		return true;
+	/* One of the two may be in the other. */
+	if (strlen(c->data_dir) < strlen(c->state_dir))
+		give_directory(r, c->data_dir, "directory", true);
+	give_directory(r, c->state_dir, "tree", true);
+	give_directory(r, c->data_dir, "directory", true);
+	mark_dir(marks, sizeof(marks), c->state_dir);
+	if (recover_exists(r, marks, NULL))
+		give_unless_link(r, marks);
+	else
+		will_give(r, marks, "tree");
+	json_array_foreach(json_object_get(r->plan, "luns"), i, lun) {
+		const struct config_lun *l = config_lun_named(c, json_get_text(lun, "name"));
+
+		if (l->path && recover_fate(lun) != FATE_MISSING &&
+		    recover_fate(lun) != FATE_UNCLEAR)
+			give_disk(r, lun, l);
+	}
+	give_destinations(r);
+	for (unsigned k = 0; k < c->nbackups; k++)
+		if (*c->backups[k].to == '/' && !json_object_get(r->places, c->backups[k].to))
+			give_new_destination(r, c->backups[k].to);
+	return !r->error.kind;
+}
+
+/* In the file of grant.h, so that it is removed with the LUN. */
+static bool put_udev_rules(struct recover *r, const char *dir, const json_t *rules)
+{
+	char link[NAME_MAX + 1], path[PATH_MAX], text[1024];
+
+	for (size_t i = 0; !r->error.kind && i < json_array_size(rules); i++) {
+		if (sscanf(json_string_value(json_array_get(rules, i)), "%*s SYMLINK==\"%255[^\"]",
+			   link) != 1)
+			abort();
+		grant_rule_path(r->config, link, path);
+		(void)snprintf(text, sizeof(text), GRANT_FILE, link, r->cfg->user);
+		recover_put(r, dir, basename(path), text, strlen(text), NULL);
+	}
+	return !r->error.kind;
+}
+
+/* The directory is found from the configuration's, so that only /etc/holdfast changes /etc. */
+static bool write_udev_rules(struct recover *r)
+{
+	const json_t *rules = json_object_get(r->plan, "udev_rules");
+	char *config_dir = path_dir(r->config);
+	const char *dir = PATH_IN(config_dir, "../udev/rules.d");
+
+	if (json_array_size(rules) && !recover_exists(r, dir, NULL))
+		recover_note(r, "add the udev rules yourself: there is no %s", dir);
+	else if (json_array_size(rules) && put_udev_rules(r, dir, rules) &&
+		 !strcmp(r->config, RECOVER_CONFIG) && !access("/run/udev/control", F_OK))
+		recover_run_program(r, (const char *[]){ "udevadm", "control", "--reload", NULL });
+	free(config_dir);
+	return !r->error.kind;
+}
+
+bool recover_change_owners(struct recover *r)
+{
+	json_t *item;
+	size_t i;
+
+	if (!write_udev_rules(r))
+		return false;
+	json_array_foreach(json_object_get(r->plan, "owners"), i, item) {
+		const char *path = json_get_text(item, "path");
+
+		if (!member_is(item, "scope", "file") &&
+		    !recover_io(r, state_make_dir(path), "create", path))
+			return false;
+		if (!recover_give(r, path, member_is(item, "scope", "tree")))
+			return false;
+	}
+	return true;
+}

@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Part of recover.h: restores the disks through the running daemon, and ends the recovery. */
+#include <dirent.h>
+#include <fcntl.h>
+
+#include "backends/backend.h"
+#include "target/config/config_backup.h"
+#include "target/recovery/copy.h"
+#include "target/state/device_id.h"
+#include "target/state/mark.h"
+#include "target/state/state_file.h"
+#include "target/tools/recover/steps.h"
+#include "target/tools/txn/restore.h"
+#include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/txn_request.h"
+
+enum { POLL_US = 20000, POLLS_MAX = 3000 };
+
+/* Takes over the request. */
+static bool send_request(const struct txn_options *o, json_t *rq, struct txn_error *e)
+{
+	struct txn t;
+
+	txn_init(&t, o);
+	json_decref(txn_request(&t, rq, e));
+	txn_end(&t);
+	return !e->kind;
+}
+
+/* Also has the daemon apply the last edit of a command that was killed. */
+static bool read_config(struct recover *r, const struct txn_options *o)
+{
+	struct txn t;
+
+	config_free(r->cfg);
+	r->cfg = txn_begin(&t, r->config, o) ? txn_parse(&t) : NULL;
+	txn_error_move(&r->error, &t.error);
+	txn_end(&t);
+	return r->cfg;
+}
+
+/* Sets "state" and "served". While its first attempt runs, a LUN also counts as locked. */
+static bool read_state(const struct txn_options *o, json_t *lun, struct txn_error *e)
+{
+	unsigned polls = 0;
+	struct txn t;
+
+	txn_init(&t, o);
+	do {
+		json_t *status = txn_request_lun(&t, "lun list", json_get_text(lun, "name"), e);
+
+		json_put_string(lun, "state", json_get_text(status, "state"));
+		json_put_bool(lun, "served", member_is_true(status, "served"));
+		json_decref(status);
+	} while ((member_is(lun, "state", "opening") ||
+		  member_is(lun, "state", "waiting_for_lock") ||
+		  member_is(lun, "state", "no_answer")) &&
+		 ++polls < POLLS_MAX && o->pause(o->arg, NULL, POLL_US));
+	txn_end(&t);
+	return !e->kind;
+}
+
+/* Since the plan was made, a reboot may have renamed devices, or a mount brought the disk back. */
+static bool check_store(const struct recover *r, const json_t *lun, const char *path,
+			struct txn_error *e)
+{
+	const bool device = json_object_get(lun, "device");
+	struct device_id was, now;
+	struct disk_mark m;
+	struct stat st;
+	bool copied;
+
+	if (stat(path, &st))
+		return errno == ENOENT || txn_fail(e, TXN_FILE, "%s: %s", path, strerror(errno));
+	(void)snprintf(was.text, sizeof(was.text), "%s", json_get_text(lun, "device"));
+	if (device ? S_ISBLK(st.st_mode) && !device_id_read(st.st_rdev, &now) &&
+			     device_id_compare(&was, &now, NULL) != DEVICE_OTHER
+		   : S_ISREG(st.st_mode) &&
+			     mark_get(path, r->cfg->state_dir, &m, &copied) == -ENODATA)
+		return true;
+	return txn_fail_advice(
+		e, TXN_CONFLICT, "for a new plan, stop the daemon and remove its configuration",
+		"%s is not what the plan has found there, so it is not overwritten", path);
+}
+
+static bool restore_lun(struct recover *r, const struct txn_options *options, const json_t *lun,
+			const struct config_lun *l, struct txn_error *e)
+{
+	const bool device = json_object_get(lun, "device");
+	struct txn_restore restore = { .source = json_get_text(lun, "source"),
+				       .lun = json_get_text(lun, "backup"),
+				       .version = json_get_text(lun, "version"),
+				       .name = l->name,
+				       .keys = &(struct txn_key){ "path",
+								  json_get_text(lun, "path") },
+				       .nkeys = device,
+				       .rehearsal = r->rehearsal,
+				       .no_snapshot = device || l->type == LUN_WITNESS,
+				       .stay_offline = !member_is_true(lun, "online") };
+	struct txn_options o = *options;
+	struct txn t;
+
+	if (!check_store(r, lun, l->path ?: "", e))
+		return false;
+	o.force = true;
+	txn_restore(&t, r->config, &o, &restore);
+	txn_error_move(e, &t.error);
+	txn_end(&t);
+	return !e->kind;
+}
+
+/* The plan could not ask Ceph, whose address comes from the copy. */
+static bool has_own_image(const struct config_lun *l)
+{
+	struct mark_home home = { backend_mark_get };
+	struct backend_options o = config_store(l);
+	struct disk_mark m;
+	bool copied, own;
+	char why[256];
+
+	o.readonly = o.existing = true;
+	o.filters = NULL;
+	if (backend_open(&o, &home.disk, why, sizeof(why)))
+		return false;
+	own = !mark_home_get(&home, &m, &copied) && !memcmp(m.uuid, l->uuid, sizeof(m.uuid));
+	backend_close(home.disk);
+	return own;
+}
+
+static bool check_served(const struct txn_options *o, json_t *lun, const struct config_lun *l,
+			 struct txn_error *e)
+{
+	const bool wanted = l->online || (recover_fate(lun) == FATE_RESTORED && l->cloning &&
+					  member_is_true(lun, "online"));
+
+	if (read_state(o, lun, e) && l->image && member_is(lun, "state", "lost_state") &&
+	    !member_is_true(lun, "keeps_reservations") && has_own_image(l) &&
+	    send_request(o, json_pack("{s:s, s:s}", "cmd", "lun adopt", "lun", l->name), e))
+		read_state(o, lun, e);
+	return !e->kind &&
+	       (member_is_true(lun, "served") || !wanted ||
+		txn_fail_advice(e, TXN_BACKEND, "see 'holdfast problem list'",
+				"it is not served: its state is %s", json_get_text(lun, "state")));
+}
+
+/* A cluster needs its witness before any other disk, and it is small. */
+enum turn { TURN_PRESENT, TURN_WITNESS, TURN_DATA, TURNS };
+
+static enum turn turn_of(const json_t *lun, const struct config_lun *l)
+{
+	if (recover_fate(lun) != FATE_RESTORED || !l->cloning)
+		return TURN_PRESENT;
+	return l->type == LUN_WITNESS ? TURN_WITNESS : TURN_DATA;
+}
+
+static void serve_luns(struct recover *r, const struct txn_options *o, enum turn turn,
+		       void (*restored)(void *arg, const char *lun), json_t *failures)
+{
+	json_t *lun;
+	size_t i;
+
+	json_array_foreach(json_object_get(r->plan, "luns"), i, lun) {
+		const struct config_lun *l = config_lun_named(r->cfg, json_get_text(lun, "name"));
+		struct txn_error e = { TXN_OK };
+
+		if (!l || turn != turn_of(lun, l))
+			continue;
+		if (o->interrupted())
+			txn_fail(&e, TXN_TIMEOUT, "interrupted");
+		else if (turn == TURN_PRESENT)
+			check_served(o, lun, l, &e);
+		else if (restore_lun(r, o, lun, l, &e) && check_served(o, lun, l, &e))
+			restored(o->arg, l->name);
+		if (e.kind) {
+			json_put_string(lun, "error", e.message);
+			json_array_append_new(failures,
+					      json_sprintf("%s: %s%s%s", l->name,
+							   json_get_text(lun, "error"),
+							   e.advice ? ": " : "", e.advice ?: ""));
+		}
+		txn_error_free(&e);
+	}
+}
+
+/* The daemon has the SSH keys by now. Its log stays, and the plan for the steps that follow. */
+static bool finish_work(struct recover *r)
+{
+	const char *plan = PATH_IN(r->work, RECOVER_PLAN), *ssh = PATH_IN(r->work, "backup-ssh");
+	DIR *dir = opendir(ssh);
+	const struct dirent *entry;
+
+	while (dir && (entry = readdir(dir)))
+		unlink(PATH_IN(ssh, entry->d_name));
+	if (dir)
+		closedir(dir);
+	rmdir(ssh);
+	if (!recover_io(
+		    r, rename(plan, PATH_IN(r->work, RECOVER_DONE)) ? -errno : state_sync_dir(plan),
+		    "rename", plan))
+		return false;
+	r->stage = RECOVER_COMPLETE;
+	return true;
+}
+
+static bool admit_hosts(struct recover *r, const struct txn_options *o)
+{
+	/* Only a repeat has no copy. The first run has admitted them before the start. */
+	return r->copy || !r->hosts_restarted || !member_is_true(r->plan, "hosts_wait") ||
+	       send_request(o, json_pack("{s:s, s:b}", "cmd", "host admit", "all", true),
+			    &r->error);
+}
+
+bool recover_serve(struct recover *r, const struct txn_options *options,
+		   void (*restored)(void *options_arg, const char *lun))
+{
+	const char *state_dir = json_get_text(r->plan, "state_dir");
+	const int running = open(PATH_IN(r->work, RECOVER_PLAN), O_RDONLY | O_CLOEXEC);
+	json_t *failures = json_array();
+
+	/* It only informs recover_survey(), so a failure stops nothing. */
+	if (running >= 0)
+		(void)fcntl(running, F_OFD_SETLK, &(struct flock){ .l_type = F_RDLCK });
+	if (recover_start_daemon(r) && read_config(r, options) && admit_hosts(r, options)) {
+		for (enum turn turn = TURN_PRESENT; turn < TURNS; turn++)
+			serve_luns(r, options, turn, restored, failures);
+	}
+	/* Also after a failure: the administrator may repair that LUN, and never repeat this. */
+	if (!r->error.kind && !r->rehearsal)
+		recover_io(r, recovery_copy_hold(state_dir, false), "write to", state_dir);
+	if (json_array_size(failures))
+		txn_fail_details(&r->error, TXN_FAILED, NULL, json_incref(failures));
+	json_decref(failures);
+	if (r->rehearsal)
+		recover_stop_daemon(r);
+	if (!r->error.kind)
+		finish_work(r);
+	if (running >= 0)
+		close(running);
+	return !r->error.kind;
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Private to recover.h, with its rules. JSON results are borrowed unless a comment says new. */
+#ifndef TARGET_RECOVER_STEPS_H
+#define TARGET_RECOVER_STEPS_H
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+#include "target/config/config_check.h"
+#include "target/tools/recover/recover.h"
+
+#define RECOVER_FORMAT	   "holdfast_recover"
+#define RECOVER_PLAN	   "plan.json"
+#define RECOVER_DONE	   "done.json"
+/* With the plan's ID, it ties a configuration to its plan. */
+#define RECOVER_COMMENT	   "# Rebuilt by 'holdfast recover' with plan "
+
+/* DIR/NAME, valid until the end of the enclosing block. It is "" if it would be too long. */
+#define PATH_IN(dir, name) recover_path((char[PATH_MAX]){ 0 }, (dir), (name))
+
+static inline bool member_is(const json_t *object, const char *member, const char *text)
+{
+	return !strcmp(json_get_text(object, member), text);
+}
+
+static inline bool member_is_true(const json_t *object, const char *member)
+{
+	return json_is_true(json_object_get(object, member));
+}
+
+/* ---- findings.c ------------------------------------------------------------------------------ */
+
+const char *recover_path(char buf[PATH_MAX], const char *dir, const char *name);
+/* Takes over the item, and appends it to a list of the plan unless that has it. */
+void recover_add(struct recover *r, const char *list, json_t *item);
+/*
+ * Adds a text to a list. With a level, it also becomes an item of "findings", which is returned.
+ * That lacks the part of the format after USAGE: advice that only applies to the command line.
+ */
+#define USAGE "\v"
+json_t *recover_say(struct recover *r, const char *list, const char *level, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5)));
+#define recover_note(r, ...)	 recover_say(r, "notes", "note", __VA_ARGS__)
+#define recover_obstacle(r, ...) recover_say(r, "obstacles", "obstacle", __VA_ARGS__)
+/* An obstacle that --force overrides. */
+#define recover_doubt(r, ...) \
+	recover_say(r, (r)->force ? "forced" : "obstacles", "doubt", __VA_ARGS__)
+/* Offers FROM=TO for each TO. With "" the user chooses it; from NULL: it is a source. */
+#define recover_offer(finding, from, ...) \
+	recover_set_offers(finding, from, (const char *[]){ __VA_ARGS__, NULL })
+void recover_set_offers(json_t *finding, const char *from, const char *const *to);
+/* Returns whether err is 0. Otherwise it is -errno, and the error is "cannot VERB PATH". */
+bool recover_io(struct recover *r, int err, const char *verb, const char *path);
+/* Whether the path leads to a file. An error other than its absence sets r->error. */
+bool recover_exists(struct recover *r, const char *path, struct stat *st);
+
+enum fate {
+	FATE_UNCLEAR, /* the plan has an obstacle */
+	FATE_SURVIVING,
+	FATE_RESTORED,
+	FATE_EMPTY,   /* a witness without a backup */
+	FATE_MISSING, /* it stays offline */
+	FATE_CEPH,
+	FATE_MEMORY,
+};
+
+/* The member "fate" of a LUN in the plan. An unknown name gives FATE_UNCLEAR. */
+enum fate recover_fate(const json_t *lun);
+void recover_set_fate(json_t *lun, enum fate fate);
+
+/* ---- plan.c ---------------------------------------------------------------------------------- */
+
+/* Whether r->config comes from the plan with this ID. If it is unreadable, r->error is set. */
+bool recover_was_written_by(struct recover *r, const char *id);
+
+/* ---- source.c -------------------------------------------------------------------------------- */
+
+/* Adds to r->copies. A local directory may be missing. */
+bool recover_find_copies(struct recover *r, const char *source);
+bool recover_choose_copy(struct recover *r);
+bool recover_find_versions(struct recover *r, const char *source);
+/* Whether a local directory has a copy of the chosen server. */
+bool recover_has_copy(struct recover *r, const char *dir);
+/* Above 0 if its newest such copy is newer than the chosen one, below 0 if older; 0 without one. */
+int recover_compare_directory(struct recover *r, const char *dir);
+
+/* ---- text.c ---------------------------------------------------------------------------------- */
+
+/* Takes over the value. NULL removes the key, if it is there. */
+bool recover_set(struct recover *r, const yaml_node_t *map, const char *key, json_t *value);
+/* The nodes in the order of the text; NULL at the end. Earlier ones keep their numbers in edits. */
+const yaml_node_t *recover_node(struct recover *r, unsigned i);
+const char *recover_text(struct recover *r, const yaml_node_t *map, const char *key);
+bool recover_open_text(struct recover *r, const char *text);
+/* Replaces *cfg with the text as it is now. */
+bool recover_parse(struct recover *r, struct config **cfg);
+/* Applies the longest mapping that matches. Returns a new string. */
+json_t *recover_map(struct recover *r, const char *text);
+/* The value of LUN=WORD, or with NULL that of LUN=/PATH; NULL if it is not given. */
+const char *recover_lun_argument(struct recover *r, const char *lun, const char *word);
+json_t *recover_random_uuid(void); /* new */
+json_t *recover_random_secret(void);
+
+/* ---- the parts of a plan, in this order ------------------------------------------------------ */
+
+bool recover_replace_secrets(struct recover *r); /* secrets.c */
+bool recover_map_settings(struct recover *r);	 /* settings.c */
+bool recover_plan_files(struct recover *r);	 /* secrets.c */
+bool recover_plan_disks(struct recover *r);	 /* disks.c */
+/* choice.c. Sets "source", "backup", "version", "time" and "data" if the LUN has a backup. */
+void recover_choose_version(struct recover *r, json_t *lun);
+void recover_take_version(json_t *lun, const char *place, const json_t *v);
+bool recover_has_read(const struct recover *r, const char *destination);
+/* witness.c. Likewise for a LUN with FATE_EMPTY, which then becomes FATE_RESTORED. */
+void recover_choose_witness(struct recover *r, json_t *lun);
+bool recover_write_rehearsal(struct recover *r); /* rewrite.c */
+bool recover_rewrite_luns(struct recover *r);
+void recover_list_settings(struct recover *r); /* settings.c */
+bool recover_check_server(struct recover *r);  /* checks.c */
+bool recover_plan_owners(struct recover *r);   /* owners.c */
+
+/* ---- changes --------------------------------------------------------------------------------- */
+
+bool recover_change_owners(struct recover *r); /* owners.c */
+/*
+ * safe_files.c. Others may have prepared these directories, so no link is followed. recover_give()
+ * needs a path without links. recover_put() creates the last component of dir, writes the file
+ * durably with mode 0600, and gives both to the user of `owner` unless that is NULL.
+ */
+bool recover_give(struct recover *r, const char *path, bool tree);
+bool recover_put(struct recover *r, const char *dir, const char *name, const char *data, size_t len,
+		 const struct config *owner);
+bool recover_make_work_dir(struct recover *r);
+/* recover_put() for an item of the copy's "files" that belongs below state_dir. */
+bool recover_put_state_file(struct recover *r, const char *state_dir, const json_t *file,
+			    const struct config *owner);
+
+/* service.c */
+bool recover_start_daemon(struct recover *r);
+bool recover_stop_daemon(struct recover *r);
+bool recover_run_program(struct recover *r, const char *const argv[]);
+
+#endif

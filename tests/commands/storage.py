@@ -1,0 +1,275 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The choice of storage: `storage list`, warnings, and what the daemon's user is given."""
+import fcntl
+import os
+import pathlib
+import shutil
+import struct
+from unittest import mock
+
+from command import IQN, ISCSI_PORT, CommandTest, main, soon
+from storage_fixture import Drives, mount_dead, run
+
+LINK = "/dev/disk/by-id/wwn-0"
+RULE_1 = {"99-holdfast-9784ea82-disk!by-id!wwn-0.rules": """\
+# Written by 'holdfast', which removes it with the LUN.
+SUBSYSTEM=="block", SYMLINK=="disk/by-id/wwn-0", OWNER="nobody"
+"""}
+QEMU_DENIES_WRITES = 201  # the byte that it locks
+
+
+class NewServer(CommandTest):
+    def setUp(self):
+        self.need_mounts()
+        self.make_directory()
+        self.dir.chmod(0o755)
+        self.config, self.socket = self.dir / "config/holdfast.yaml", self.dir / "socket/control.sock"
+        for name in "etc", "run":
+            (self.dir / name).mkdir()
+        for name in "passwd", "group", "mke2fs.conf":
+            shutil.copy(f"/etc/{name}", self.dir / "etc")
+        for name in "etc", "run":
+            run("mount", "--no-mtab", "--bind", self.dir / name, f"/{name}")
+            self.addCleanup(run, "umount", "--no-mtab", "--lazy", f"/{name}")
+        self.drives = Drives(self, pathlib.Path("/"), self.dir, 2)
+        self.drive, self.second = self.drives.paths
+        self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.dir}:{os.environ['PATH']}"))
+
+    def init(self, *options):
+        return self.bare("init", "--json", "--platform=kvm", f"--host=a={IQN}:a", "--network=127.0.0.1/8", f"--port={ISCSI_PORT}",
+                         "--user=nobody", f"--config={self.config}", f"--socket={self.socket}", f"--state-dir={self.dir}/state",
+                         f"--data-dir={self.dir}/data", *options)
+
+    def serve(self, *options):
+        done = self.init(*options)
+        self.assertEqual(done.status, 0, done)
+        self.config.write_text(self.config.read_text().replace("64M", "1M") + "reactors: 1\nlimits: {buffers: 128M}\n")
+        self.make_daemon()
+        self.start_daemon()
+
+    def stores(self):
+        return {store["name"]: store for store in self.list_storage("--json").json()["stores"]}
+
+    def list_storage(self, *options):
+        done = (self.holdfast if self.socket.exists() else self.bare)("storage", "list", *options)
+        self.assertEqual(done.status, 0, done)
+        return done
+
+    def file_system(self, *mkfs):
+        run(*mkfs, "-q", self.second)
+        return self.drives.mount(self.dir / "new disk", self.second)
+
+
+class Setup(NewServer):
+    def test_the_list(self):
+        point = self.file_system("mkfs.xfs")
+        stores = self.stores()
+        order = [str(point), self.drive, "/", self.second]
+        self.assertEqual([name for name in stores if name in order], order)
+        self.assertEqual([(stores[name]["path"], stores[name]["system"]) for name in order[:3]],
+                         [(f"{point}/holdfast", False), (LINK, False), ("/srv/holdfast", True)])
+        self.assertRegex(" ".join(stores[str(point)]["notes"]), "direct I/O.*only for changes.*reboot")
+        (self.dir / "etc/fstab").write_text(f"{self.second} {self.dir}/new\\040disk xfs nofail\n")
+        self.assertRegex(self.list_storage().out, rf"(?s)new disk: [^\n]*for changes.\n.*{self.second}: Not available.*mounted on")
+        run("mount", "--no-mtab", "-o", "remount,ro", point)
+        self.assertEqual(self.stores()[str(point)]["obstacle"], "it is read-only")
+
+    def test_a_device_and_a_new_file_system(self):
+        options = f"--disk=raw={self.drive}", "--disk=a=200M", f"--data-dir={self.file_system('mkfs.xfs')}/holdfast"
+        self.assertEqual(self.init(*options, "--dry-run").json()["warnings"], [])
+        self.assertIn("can grow to 400M", self.init(*options, "--disk=b=200M", "--dry-run").json()["warnings"][0])
+        self.assertEqual(self.drives.given(), [])
+        self.serve(*options)
+        self.assertEqual({lun["state"] for lun in self.luns().values()}, {"ready"})
+        self.assertIn(LINK, self.config.read_text())
+        self.text("target", "remove", "--force", "data")
+        self.assertEqual(self.drives.given(), [])
+
+    def test_the_rule_of_a_release(self):
+        """Later versions must find this file of 0.6.0 by its name."""
+        self.config = pathlib.Path("/etc/holdfast/holdfast.yaml")
+        self.serve(f"--disk=raw={self.drive}")
+        self.assertEqual({rule.name: rule.read_text() for rule in self.drives.rules.iterdir()}, RULE_1)
+        self.text("lun", "remove", "--force", "raw")
+        self.assertEqual(self.drives.given(), [])
+
+    def test_a_failure_gives_nothing_away(self):
+        run("mkswap", "-q", self.second)
+        self.assertIn("contains data (swap)", self.init(f"--disk=a={self.drive}", f"--disk=b={self.second}").err)
+        self.assertIn("expected a name of", self.init(f"--disk=CSV 2={self.drive}").err)
+        self.assertIn("udev rule", self.init(f"--disk=a={self.drive}", "--failover").err)
+        self.drives.mount(self.config.parent, "-t", "tmpfs", "-o", "ro,mode=755", "tmpfs")
+        self.assertIn("cannot create", self.init(f"--disk=a={self.drive}").err)
+        self.assertEqual(self.drives.given(), [])
+
+
+class Running(NewServer):
+    def setUp(self):
+        super().setUp()
+        self.serve("--disk=vms=1M")
+        self.add = "lun", "add", "data", "raw", f"path={self.drive}"
+
+    def is_not_taken(self, why):
+        self.assertIn(why, self.stores()[self.drive]["obstacle"])
+        self.assertIn(why, self.refused(1, "backend", *self.add))
+        self.assertEqual(self.drives.given(), [])
+
+    def test_the_rule_lives_as_long_as_the_lun(self):
+        self.assertEqual((self.json(*self.add, "--dry-run")["warnings"], self.drives.given()), ([], []))
+        self.text(*self.add)
+        self.text("lun", "add", "data", "other", f"path={self.second}")
+        self.assertEqual(self.luns()["raw"]["state"], "ready")
+        (self.dir / "alias").symlink_to(LINK)
+        for command in ("lun rename raw new", "lun remove new --dry-run", "lun offline new", f"lun set new path={self.dir}/alias --force",
+                        f"lun set new path={self.drive} --force"):
+            self.text(*command.split())
+            self.assertEqual(self.drives.given(), [0, 1], command)
+        os.rename(self.drive, "/dev/detached")
+        self.text("lun", "set", "vms", "iops=1000")
+        os.rename("/dev/detached", self.drive)
+        self.assertEqual(self.drives.given(), [0, 1])
+        self.text("lun", "remove", "--force", "new")
+        self.assertEqual(self.drives.given(), [1])
+
+    def test_the_rule_of_another_configuration_stays(self):
+        rule = self.drives.rules / "99-holdfast-00000000-other.rules"
+        rule.touch()
+        self.text("lun", "set", "vms", "iops=1000")
+        self.assertTrue(rule.exists())
+
+    def test_a_failure_is_undone(self):
+        for options in [], ["--dry-run"]:
+            self.assertIn("enlarge the device", self.refused(1, "backend", *self.add, "size=1G", *options))
+            self.assertEqual(self.drives.given(), [])
+        (self.dir / "udevadm").write_text("#!/bin/sh\n")
+        self.assertIn("udev has not given", self.refused(1, "backend", *self.add))
+        self.assertEqual(self.drives.given(), [])
+
+    def test_a_device_in_use(self):
+        with open(os.open(self.drive, os.O_RDONLY | os.O_EXCL), "rb"):
+            self.is_not_taken("in use")
+        for mkfs, kind in ("mkswap", "swap"), ("mkfs.xfs", "xfs"):
+            run(mkfs, "-q", self.drive)
+            self.is_not_taken(f"contains data ({kind})")
+            self.text(*self.add, "--force")
+            self.assertEqual(self.drives.given(), [])
+            self.text("lun", "remove", "--force", "raw")
+            run("wipefs", "--all", self.drive)
+        for record, why in (("", "no name"), ("S:disk/by-id/wwn-1\n", "no name"),
+                            ("S:disk/by-id/wwn-0\nE:ID_PART_ENTRY_TYPE=21686148-6449-6e6f-744e-656564454649\n", "partition type")):
+            self.drives.record(0, record)
+            self.is_not_taken(why)
+        self.drives.record(0, "S:disk/by-id/wwn-0\nE:ID_PART_ENTRY_TYPE=0x83\n")
+        self.assertIsNone(self.stores()[self.drive]["obstacle"])
+        run("mount", "--no-mtab", "--bind", "/bin/false", "/sbin/wipefs")
+        self.addCleanup(run, "umount", "--no-mtab", "/sbin/wipefs")
+        self.is_not_taken("cannot be checked")
+        self.text("lun", "add", "data", "old", f"path={LINK}", "online=off")
+        self.is_not_taken("belongs to LUN old")
+
+    def test_a_device_in_use_without_a_claim(self):
+        with open(self.drive, "r+b"):
+            self.is_not_taken(f"open in process {os.getpid()}")
+        with open(self.drive, "rb") as reader:
+            self.assertIsNone(self.stores()[self.drive]["obstacle"])
+            fcntl.fcntl(reader, fcntl.F_OFD_SETLK, struct.pack("hhqqi4x", fcntl.F_RDLCK, 0, QEMU_DENIES_WRITES, 1, 0))
+            self.is_not_taken("in use")
+
+    def test_an_image_and_a_readonly_device(self):
+        pathlib.Path(self.drive).write_bytes(b"QFI\xfb\0\0\0\3")
+        self.is_not_taken("a disk image")
+        self.addCleanup(run, "blockdev", "--setrw", self.drive)
+        run("blockdev", "--setro", self.drive)
+        self.is_not_taken("read-only")
+
+    def test_partitions(self):
+        part = self.drives.add_partition(0)
+        self.is_not_taken("it has partitions")
+        for served, other in (self.drive, part), (part, self.drive):
+            self.text("lun", "add", "data", "old", f"path={served}", "online=off")
+            self.assertIn("LUN old", self.stores()[other]["obstacle"])
+            self.text("lun", "remove", "--force", "old")
+
+    def test_a_removed_lun_gets_its_device_again(self):
+        self.text(*self.add)
+        wwid = self.luns()["raw"]["naa"]
+        self.text("lun", "remove", "--force", "raw")
+        for drive in self.drives.paths:
+            run("mkswap", "-q", drive)
+        for name, drive in ("other", self.drive), ("raw", self.second):
+            self.assertIn("contains data", self.refused(1, "backend", "lun", "add", "data", name, f"path={drive}"))
+        with open(os.open(self.drives.add_partition(0), os.O_RDONLY | os.O_EXCL), "rb"):
+            self.assertIn("in use", self.refused(1, "backend", *self.add))
+        self.text(*self.add, "--dry-run")
+        self.assertEqual(self.drives.given(), [])
+        self.text(*self.add)
+        self.assertEqual((self.luns()["raw"]["state"], self.luns()["raw"]["naa"], self.drives.given()), ("ready", wwid, [0]))
+
+    def test_a_device_without_a_serial_number(self):
+        os.renames(LINK, "/dev/disk/by-path/slot-0")
+        self.drives.record(0, "S:disk/by-path/slot-0\n")
+        self.assertIn("another disk in its slot", self.text(*self.add))
+        self.assertEqual(self.drives.given(), [0])
+
+    def test_a_file_system_that_hangs(self):
+        dead = self.dir / "dead"
+        self.text("lun", "add", "data", "cd", f"path={dead}/cd.iso", "online=off")
+        self.text(*self.add)
+        mount_dead(self, dead)
+        self.text("lun", "add", "data", "new", f"path={dead}/", "size=1M", "online=off")
+        self.text("lun", "set", "vms", "iops=1000")
+
+    def test_a_device_that_the_user_has_may_contain_data(self):
+        run("mkswap", "-q", self.drive)
+        shutil.chown(self.drive, "nobody")
+        self.text(*self.add)
+        self.text("lun", "remove", "--force", "raw")
+        self.assertEqual(pathlib.Path(self.drive).owner(), "nobody")
+
+    def test_a_new_file_system(self):
+        add = "lun", "add", "data", "thin", f"path={self.dir}/new disk/holdfast/"
+        (self.dir / "new disk").mkdir()
+        self.assertIn("mounted?", self.refused(1, "backend", *add, "size=1M"))
+        point = self.file_system("mkfs.xfs", "-m", "reflink=0")
+        self.assertIn("Each snapshot is a full copy.", self.stores()[str(point)]["notes"])
+        self.refused(1, "backend", *add[:-1], f"path={point}/typo/", "size=1M")
+        for options in [], ["--dry-run"]:
+            self.assertIn("more space", self.refused(1, "backend", *add, "size=1G", "preallocate=on", *options))
+        self.assertRegex("".join(self.json(*add, "size=2G", "--dry-run")["warnings"]), "^LUN thin can grow to 2G.*full$")
+        self.assertEqual(list(point.iterdir()), [])
+        (point / "holdfast/foreign").mkdir(parents=True)
+        for options in [], ["--dry-run"]:
+            self.refused(1, "backend", *add, "size=1M", *options)
+        (point / "holdfast/foreign").rmdir()
+        self.assertEqual(self.json(*add, "size=100M")["warnings"], [])
+        self.assertEqual((point.owner(), (point / "holdfast/thin.img").owner()), ("root", "nobody"))
+        self.assertIn("WARNING: LUN thin can grow to 20G", self.text("lun", "resize", "thin", "20G"))
+        self.assertEqual(self.json("status")["store_warnings"], [])
+        self.text("lun", "resize", "thin", "40G")
+        soon(lambda: [warning["kind"] for warning in self.json("status")["store_warnings"]] == ["store_too_small"])
+
+
+class RootFileSystem(CommandTest):
+    """The daemon's root file system has 100M, and otherwise the same directories."""
+    SMALL_ROOT = """mount -t tmpfs -o size=100M,mode=755 tmpfs /mnt
+        for d in /*/; do [ $d = /mnt/ ] || { mkdir /mnt$d; mount --rbind $d /mnt$d; }; done
+        mkdir /mnt/small; exec chroot /mnt "$@" """
+
+    def make_daemon(self, environment=()):
+        self.need_mounts()
+        super().make_daemon(["unshare", "--mount", "sh", "-ec", self.SMALL_ROOT, "sh"])
+
+    def problems(self):
+        return [problem["subject"] for problem in self.json("status")["problems"] if problem["kind"] == "store_too_small"]
+
+    def test_warnings(self):
+        self.assertNotIn("system disk", self.text("lun", "add", "kvm", "big", "path=/small/", "size=1G"))
+        self.assertEqual(self.problems(), [])
+        self.assertIn("on the system disk", self.text("lun", "resize", "big", "1025M"))
+        soon(lambda: self.problems() == ["big"])
+        run("nsenter", "--mount", f"--target={self.daemon.process.pid}", "mount", "--no-mtab", "-o", "remount,size=103M", "/mnt")
+        soon(lambda: not self.problems())
+
+
+if __name__ == "__main__":
+    main()

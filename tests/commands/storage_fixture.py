@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Drives of a test: loop devices in a /dev of its own, with a stand-in for udev. kernel/swapped-disks has the real one."""
+import os
+import pathlib
+import stat
+import subprocess
+import tempfile
+
+UDEVADM = r"""#!/bin/sh
+[ "$1" = trigger ] || exit 0
+for owner in $(sed -n "s|^SUBSYSTEM==\"block\", SYMLINK==\"${2#/dev/}\", OWNER=\"\(.*\)\"$|\1|p" /etc/udev/rules.d/*.rules); do
+    chown "$owner" "$2"
+done
+"""
+
+
+def run(*command):
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+
+
+def mount_dead(test, point):
+    """A FUSE file system whose server never answers. Needs a mount namespace."""
+    point.mkdir(exist_ok=True)
+    server = os.open("/dev/fuse", os.O_RDWR)
+    subprocess.run(["mount", "-inc", "-tfuse", f"-ofd={server},rootmode=40000,user_id=0,group_id=0", "dead", point],
+                   pass_fds=[server], check=True)
+    test.addCleanup(run, "umount", "-incl", point)
+    test.addCleanup(os.close, server)
+
+
+class Drives:
+    """Needs a mount namespace. `paths` has the kernel's names, and drive N also has the link wwn-N."""
+
+    def __init__(self, test, root, programs, count):
+        self.test, self.root = test, root
+        self.paths = [self.attach() for _ in range(count)]
+        nodes = {path: os.stat(path) for path in (*self.paths, "/dev/null", "/dev/zero", "/dev/urandom", "/dev/fuse")}
+        self.mount("dev", "-t", "tmpfs", "-o", "mode=755", "tmpfs")
+        self.mount("run/udev/data", "-t", "tmpfs", "tmpfs")
+        self.rules = self.mount("etc/udev/rules.d", "-t", "tmpfs", "tmpfs")
+        for path, node in nodes.items():
+            os.mknod(root / path[1:], node.st_mode, node.st_rdev)
+            os.chmod(root / path[1:], 0o600 if stat.S_ISBLK(node.st_mode) else 0o666)
+        (root / "dev/disk/by-id").mkdir(parents=True)
+        for n, path in enumerate(self.paths):
+            (root / f"dev/disk/by-id/wwn-{n}").symlink_to(path)
+            self.record(n, f"S:disk/by-id/wwn-{n}\n")
+        (programs / "udevadm").write_text(UDEVADM)
+        (programs / "udevadm").chmod(0o755)
+
+    def attach(self):
+        image = self.test.enterContext(tempfile.NamedTemporaryFile())
+        image.truncate(320 << 20)
+        path = run("losetup", "--find", "--show", "--partscan", image.name)
+        self.test.addCleanup(run, "losetup", "--detach", path)
+        return path
+
+    def mount(self, name, *arguments):
+        point = pathlib.Path(self.root, name)
+        point.mkdir(parents=True, exist_ok=True)
+        run("mount", "--no-mtab", *arguments, point)
+        self.test.addCleanup(run, "umount", "--no-mtab", "--lazy", point)
+        return point
+
+    def add_partition(self, n):
+        """Only the kernel knows of it, until the drive is detached."""
+        run("addpart", self.paths[n], "1", "2048", "8192")
+        path = f"{self.paths[n]}p1"
+        number = pathlib.Path("/sys/class/block", os.path.basename(path), "dev").read_text()
+        os.mknod(self.root / path[1:], stat.S_IFBLK | 0o600, os.makedev(*map(int, number.split(":"))))
+        return path
+
+    def record(self, n, text):
+        number = os.stat(self.paths[n]).st_rdev
+        (self.root / f"run/udev/data/b{os.major(number)}:{os.minor(number)}").write_text(text)
+
+    def given(self):
+        """The drives that root does not own. Each must have one rule."""
+        owned = [n for n, path in enumerate(self.paths) if (self.root / path[1:]).stat().st_uid]
+        self.test.assertEqual(sorted(int(rule.stem[-1]) for rule in self.rules.iterdir()), owned)
+        return owned
