@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The CPU time that an open console costs a server with 1,000 LUNs and 64 connected hosts. HF_SECONDS: for each page (default 90)."""
+"""
+The CPU time that an open console costs a server with 1,000 LUNs and 64 connected hosts, and how old its data gets.
+HF_SECONDS: for each page (default 90). HF_PAGES: their titles.
+"""
 import contextlib
 import os
 import pathlib
@@ -9,7 +12,20 @@ from command import IQN, main
 from console_fixture import NETWORKS, ROOT, ServerTest, secret_in
 
 SECONDS = int(os.getenv("HF_SECONDS", "90"))
+PAGES = os.getenv("HF_PAGES", "Overview Disks Hosts Witness").split()
 AIM_PERCENT = 5
+# Keeps the longest time between two answers to each command in `ages`, in seconds.
+WATCH_AGES = """(cockpit => {
+    const spawn = cockpit.unwatched ??= cockpit.spawn, last = {}, ages = window.ages = {};
+    cockpit.spawn = (argv, options) => {
+        const child = spawn(argv, options), name = argv.slice(2).join(" ");
+        child.always(() => {
+            if (last[name]) ages[name] = Math.max(ages[name] ?? 0, Math.round((Date.now() - last[name]) / 1000));
+            last[name] = Date.now();
+        });
+        return child;
+    };
+})(ui.frame().contentWindow.cockpit)"""
 
 
 def server_ticks(program):
@@ -51,9 +67,11 @@ class Large(ServerTest):
         for name in "b", *(f"host{n}" for n in range(62)):
             secret = secret_in((ROOT / f"etc/holdfast/connect-{name}.sh").read_text())
             self.assertRegex(hosts.tell("login", f"{IQN}:data", f"{IQN}:{name}", name, secret), "^open")
-        for page in "Overview", "Disks", "Hosts", "Witness":
+        for page in PAGES:
+            self.ui.js(WATCH_AGES)
             self.ui.click(page)
             used[page] = self.percent_of_a_core()
+            print(f"{page}: greatest age in seconds: {self.ui.js('ages')}")
         self.ui.leave()
         # Cockpit's processes end meanwhile, which would subtract all of their earlier time.
         idle = self.percent_of_a_core("holdfastd")

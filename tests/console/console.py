@@ -8,6 +8,7 @@ from browser import Browser
 
 URL = "http://127.0.0.1:9090/holdfast"
 PICTURES = pathlib.Path(os.environ["HF_PICTURES"])
+AXE = PICTURES.parent / "source/node_modules/axe-core/axe.min.js"
 # Cockpit ends a session that has no socket for 15 s, and a slow machine needs longer to load the shell.
 HOLD_SESSION = "if (window === top && location.host) window.held = new WebSocket(`ws://${location.host}/cockpit/socket`, 'cockpit1')"
 SCREENS = {"dark": (1280, 800, True), "narrow": (400, 800, False), "light": (1280, 800, False)}
@@ -20,6 +21,7 @@ def ui(function, *arguments):
 class Console(Browser):
     def __init__(self, home):
         self.commands = []  # each argument list that the browser has sent to Cockpit
+        self.contexts = {}  # of JavaScript, by frame
         super().__init__(home)
         self.downloads = pathlib.Path(home)
         PICTURES.mkdir(parents=True, exist_ok=True)
@@ -34,6 +36,9 @@ class Console(Browser):
             frame = message["params"]["response"]["payloadData"]
             if frame.startswith("\n") and "spawn" in json.loads(frame):
                 self.commands.append(json.loads(frame)["spawn"])
+        elif method == "Runtime.executionContextCreated":
+            context = message["params"]["context"]
+            self.contexts[context["auxData"]["frameId"]] = context["id"]
         elif "error" in message and "navigated" in message["error"]["message"]:
             super().note({"id": message["id"], "result": {"result": {}}})  # an expression has no value while the page is replaced
         elif not method or method.startswith("Network.") or "/holdfast/" in json.dumps(message):  # Cockpit's shell has its own warnings
@@ -117,6 +122,19 @@ class Console(Browser):
         self.click(verb)
         self.sees(f"{title}: done")
         self.js("ui.all('.pf-m-toast button').forEach(button => button.click())")
+
+    def frame_id(self):
+        frames = (child["frame"] for child in self.call("Page.getFrameTree")["frameTree"]["childFrames"])
+        return next(frame["id"] for frame in frames if "/holdfast/" in frame["url"])
+
+    def barriers(self):
+        """The violations of WCAG 2.1 AA that axe-core finds in the open dialog, or else in the page."""
+        self.wait("!ui.all('[aria-label=Loading]').length")
+        if not self.js("!!ui.frame().contentWindow.axe"):
+            self.call("Runtime.evaluate", expression=AXE.read_text(), contextId=self.contexts[self.frame_id()])
+        return self.js("""ui.frame().contentWindow.axe.run(ui.scope(), {
+            runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa"], resultTypes: ["violations"], preload: false,
+        }).then(({ violations }) => violations.map(({ id, nodes: [node] }) => `${id}: ${node.html}: ${node.failureSummary}`))""")
 
     def look(self, name):
         """Checks that the screen follows the theme and fits the window. HF_SCREENSHOTS=1 also saves it."""

@@ -73,6 +73,14 @@ class ConsoleTest(unittest.TestCase):
         for secret in self.secrets:
             self.assertNotIn(secret, str([self.ui.commands, self.ui.requests, self.ui.text()]))
 
+    def wrap_holdfast(self, script):
+        wrapper = ROOT / "usr/local/bin/holdfast"
+        draft = wrapper.with_suffix(".new")
+        draft.touch(0o755)
+        draft.write_text(f"#!/bin/sh\n{script}\n")
+        draft.rename(wrapper)
+        self.addCleanup(wrapper.unlink)
+
     def initiator(self):
         hosts = Hosts()
         self.addCleanup(hosts.close)

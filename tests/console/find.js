@@ -25,7 +25,7 @@ window.ui = {
 		return this.scope(place) ? this.scope(place).innerText : "";
 	},
 	button(name, place) {
-		const found = this.named([...this.all("[role=menuitem]"), ...this.all("button, a", this.scope(place))], name);
+		const found = this.named([...this.all("[role=menuitem]"), ...this.all("button:not(th *), a", this.scope(place))], name);
 		return found && !found.matches(":disabled, [aria-disabled=true]") ? found : null;
 	},
 	input(name) {
@@ -34,6 +34,13 @@ window.ui = {
 	},
 	click(name, place) {
 		const button = this.button(name, place);
+		if (button)
+			button.click();
+		return Boolean(button);
+	},
+	// Returns true if the column's title was there to be clicked.
+	sort(title, place) {
+		const button = this.named(this.all("th button", this.scope(place)), title);
 		if (button)
 			button.click();
 		return Boolean(button);

@@ -125,14 +125,6 @@ class Rules(ServerTest):
 
 
 class Guards(ServerTest):
-    def wrap_holdfast(self, script):
-        wrapper = ROOT / "usr/local/bin/holdfast"
-        draft = wrapper.with_suffix(".new")
-        draft.touch(0o755)
-        draft.write_text(f"#!/bin/sh\n{script}\n")
-        draft.rename(wrapper)
-        self.addCleanup(wrapper.unlink)
-
     def test_an_older_daemon_is_named(self):
         self.wrap_holdfast("""/usr/bin/holdfast "$@" | sed 's/"stores":/"unknown":/'""")
         self.ui.sees("is still running")

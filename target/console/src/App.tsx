@@ -6,14 +6,15 @@ import { OpenForm } from "./forms/Actions";
 import { Navigation } from "./Navigation";
 import { StandbyPage } from "./pages/Pair";
 import { OldDaemon, Unavailable } from "./pages/Unavailable";
+import { Boundary } from "./widgets/Boundary";
 import { Reports } from "./widgets/Reports";
 import { Loaded } from "./widgets/Section";
 
 function Content() {
-	// On the standby of two servers, the command runs a whole takeover check.
+	// On the standby of two servers, the command runs a whole takeover check. During a switch, the role is "none".
 	const [wasStandby, setWasStandby] = useState(false);
 	const query = useQuery<Status | Standby>({ name: "status", options: ["--check"] }, wasStandby ? SLOW_MS : undefined);
-	if (query.result && "role" in query.result !== wasStandby)
+	if (query.result && ("role" in query.result && query.result.role === "standby") !== wasStandby)
 		setWasStandby(!wasStandby);
 	if (query.error)
 		return <main><Unavailable error={query.error} /></main>;
@@ -22,4 +23,4 @@ function Content() {
 	return <Loaded query={query}>{state => ("role" in state ? <StandbyPage standby={state} /> : <Navigation status={state} />)}</Loaded>;
 }
 
-export const App = () => <><Content /><OpenForm /><Reports /></>;
+export const App = () => <><Boundary><Content /></Boundary><OpenForm /><Reports /></>;

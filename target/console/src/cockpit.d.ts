@@ -19,6 +19,6 @@ declare const cockpit: CockpitEvents & {
 	hidden: boolean;
 	location: { path: string[]; go(path: string[]): void };
 	jump(path: string): void;
-	spawn(argv: string[], options: { superuser: "require"; err: "message"; directory: string }): CockpitProcess;
+	spawn(argv: string[], options: { superuser: "require"; err: "message"; directory: string; environ: string[] }): CockpitProcess;
 	dbus(name: null, options: { bus: "internal" }): { proxy(name: string, path: string): CockpitEvents };
 };

@@ -9,7 +9,8 @@ const RETENTION = ["keep_daily", "keep_weekly", "keep_monthly"] as const;
 
 const destination = (initial = ""): Field => ({
 	name: "to", label: "Destination", required: true, initial,
-	help: "A directory such as /mnt/backup, or USER@HOST:/DIRECTORY on a server that has Holdfast and this server's SSH key.",
+	help: "A directory for backups alone, such as /mnt/usb/holdfast. A network share must be mounted first. "
+		+ "Or USER@HOST:/DIRECTORY on a server that has Holdfast, and the line from “Get SSH key”.",
 });
 
 async function jobFields(job?: Backup): Promise<Field[]> {
@@ -18,7 +19,7 @@ async function jobFields(job?: Backup): Promise<Field[]> {
 	return [
 		{
 			name: "targets", label: "Whole targets", type: "several", choices: targets.all, initial: job?.targets?.join(","),
-			help: "With all their present and future disks.", errors: /needs LUNs/,
+			help: "With all their present and future disks.",
 		},
 		{ name: "luns", label: "Single disks", type: "several", choices: choices(luns), initial: job?.listed_luns?.join(",") },
 		destination(job?.to),
@@ -31,8 +32,13 @@ async function jobFields(job?: Backup): Promise<Field[]> {
 	];
 }
 
+const SECRETS: Field = {
+	name: "secrets", label: "Secrets", type: "select", choices: [["", "Include them"], ["off", "Leave them out"]],
+	help: "Whoever can read the backup can read them. Without them, each host needs a new script after a recovery.",
+};
+
 export async function addBackup(): Promise<Form> {
-	const fields = await jobFields();
+	const fields = [...await jobFields(), SECRETS];
 	return {
 		title: "Add a backup job", verb: "Add", fields: [nameField("nightly"), ...fields],
 		text: "The first backup begins at once. Later ones send only the changes.",
@@ -40,7 +46,7 @@ export async function addBackup(): Promise<Form> {
 	};
 }
 
-async function editBackup(job: Backup): Promise<Form> {
+export async function editBackup(job: Backup): Promise<Form> {
 	const fields = await jobFields(job);
 	return {
 		title: `Edit ${job.name}`, verb: "Save", fields,
@@ -70,12 +76,13 @@ export const openDestination = (): Form => ({
 	},
 });
 
-const runBackup = ({ name, state }: Backup): Form => ({
+export const runBackup = ({ name, state }: Backup): Form => ({
 	title: `Run ${name}`, verb: "Run", dryRun: "none",
 	text: "Writes pause for a moment. Hosts keep using the disks during the backup.",
 	fields: [{
 		name: "--force", type: "checkbox", when: () => state === "failed",
 		label: "Also back up disks that do not descend from the versions at the destination",
+		help: "Only if this server has the right disks, and the right destination is mounted. If its versions are gone, this starts anew.",
 	}],
 	command: values => ({ name: "backup run", options: flag(values, "--force"), args: [name] }),
 });

@@ -1,24 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Lun } from "../cli/results";
+import { loadStorage } from "../cli/storage";
 import { size } from "../format";
 import type { ActionSet } from "../forms/Actions";
 import { edited, type Field, type Form, given } from "../forms/form";
-import { bandwidthField, nameField, targetChoices } from "./fields";
+import { OTHER_STORE } from "../forms/storageInputs";
+import { bandwidthField, MORE_STORAGE, nameField, storeInput, targetChoices } from "./fields";
 
 const toList = () => cockpit.location.go(["disks"]);
 
-export const addDisk = async (): Promise<Form> => ({
-	title: "Add a disk", verb: "Add",
-	fields: [
-		nameField(),
-		{ name: "existing", label: "Storage", type: "select", choices: [["", "New thin disk"], ["on", "Existing device or file"]] },
-		{ name: "size", label: "Size", type: "size", required: true, when: values => !values.existing },
-		{ name: "path", label: "Path", required: true, when: values => !!values.existing, help: "A stable name, such as /dev/vg/csv2." },
-		{ name: "target", label: "Target", type: "select", required: true, choices: (await targetChoices()).all },
-	],
-	command: values => ({ name: "lun add", args: [values.target, values.name, ...given(values, "size", "path")] }),
-	next: "Rescan the disks on each host.",
-});
+export async function addDisk(): Promise<Form> {
+	const [storage, targets] = await Promise.all([loadStorage(), targetChoices()]);
+	return {
+		title: "Add a disk", verb: "Add",
+		fields: [
+			nameField(),
+			{ name: "store", label: "Storage", ...storeInput(storage, true) },
+			{
+				name: "size", label: "Size", type: "size", required: true, when: ({ store }) => !store || store.endsWith("/"),
+				help: "The disk is thin: it takes space as hosts write.",
+			},
+			{
+				name: "path", label: "Path", required: true, when: ({ store }) => store === OTHER_STORE,
+				help: "A stable name, such as /dev/vg/csv2.",
+			},
+			{ name: "target", label: "Target", type: "select", required: true, choices: targets.all },
+			{ ...MORE_STORAGE, when: () => storage.data_dir !== null },
+		],
+		command: values => ({
+			name: "lun add", args: [values.target, values.name, ...given({ ...values, path: values.path || values.store }, "size", "path")],
+		}),
+		next: "Rescan the disks on each host.",
+	};
+}
 
 export const growDisk = (lun: Lun): Form => ({
 	title: `Grow ${lun.name}`, verb: "Grow",
@@ -61,9 +75,11 @@ const bringOnline = ({ name }: Lun): Form => ({
 	command: () => ({ name: "lun online", args: [name] }),
 });
 
-const removeDisk = ({ name }: Lun): Form => ({
+const removeDisk = ({ name, backing_store: store }: Lun): Form => ({
 	title: `Remove ${name}`, verb: "Remove", confirm: name,
-	text: "Hosts lose the disk. Its file, device or image stays.",
+	text: store?.startsWith("/dev/")
+		? "Hosts lose the disk. The device keeps its data, and is offered again only when it is empty. For a pause, take it offline."
+		: "Hosts lose the disk. Its file or image stays.",
 	command: () => ({ name: "lun remove", options: ["--force"], args: [name] }),
 	done: toList,
 });

@@ -2,8 +2,10 @@
 // Fields that several forms share.
 import type { Target, Witness } from "../cli/results";
 import { ask } from "../cli/run";
+import type { Storage } from "../cli/storage";
 import { shortName, some } from "../format";
 import type { Choice, Field } from "../forms/form";
+import { storeChoices } from "../forms/storageInputs";
 
 export const PLATFORMS: Choice[] = [["hyper-v", "Hyper-V"], ["kvm", "KVM or Proxmox (Linux)"]];
 export const IQN_HELP = "For a Windows host, its full DNS name is enough, such as hv1.example.com. "
@@ -11,6 +13,12 @@ export const IQN_HELP = "For a Windows host, its full DNS name is enough, such a
 const INTERVALS: Choice[] = [["15m", "Every 15 minutes"], ["1h", "Hourly"], ["4h", "Every 4 hours"], ["1d", "Daily"], ["1w", "Weekly"]];
 
 export const nameField = (initial = ""): Field => ({ name: "name", label: "Name", required: true, initial });
+
+export const MORE_STORAGE: Field = { name: "more-storage", label: "More storage", type: "more-storage" };
+
+/** The best store is chosen at first. */
+export const storeInput = (storage: Storage, withDevices: boolean) =>
+	({ type: "store", withDevices, initial: storeChoices(storage, withDevices)[0].value }) as const;
 
 export const bandwidthField = (bytes = 0): Field => ({
 	name: "bandwidth", label: "Bandwidth", type: "rate", initial: bytes ? `${bytes / 2 ** 20}M` : "", help: "Empty for no limit.",

@@ -2,26 +2,59 @@
 import type { Host, Portal } from "../cli/results";
 import { ask } from "../cli/run";
 import type { ActionSet } from "../forms/Actions";
-import { choices, type Form, given } from "../forms/form";
+import { type Choice, choices, edited, type Field, type Form, given } from "../forms/form";
+import { createStore } from "../store";
 import { IQN_HELP, nameField, PLATFORMS } from "./fields";
 
+const groupField = (hosts: Host[]): Field => ({
+	name: "group", label: "Group", type: "select", help: "The host sees the disks of its group.",
+	choices: [...choices([...new Set(hosts.flatMap(host => host.group ?? []))]), ["", "None, as for a recovery host"]],
+});
+
 export function addHost(hosts: Host[]): Form {
-	const groups = [...new Set(hosts.flatMap(host => host.group ?? []))];
 	return {
 		title: "Add a host", verb: "Add",
-		fields: [
-			nameField(),
-			{ name: "initiators", label: "IQN", help: IQN_HELP },
-			{
-				name: "group", label: "Group", type: "select", choices: [...choices(groups), ["", "None, as for a recovery host"]],
-				help: "The host sees the disks of its group.",
-			},
-		],
+		fields: [nameField(), { name: "initiators", label: "IQN", help: IQN_HELP }, groupField(hosts)],
 		command: values => (values.initiators
 			? { name: "host add", options: ["--generate"], args: [values.name, ...given(values, "initiators", "group")] }
 			: { name: "host add", args: [values.name, `group=${values.group}`] }),
 	};
 }
+
+export async function editHost(host: Host): Promise<Form> {
+	const [{ hosts }, { unknown_initiators: refused = [] }] = await Promise.all([
+		ask<{ hosts: Host[] }>("host list"),
+		ask<{ unknown_initiators?: { initiator: string; address: string }[] }>("host paths", host.name),
+	]);
+	const pick: Field = {
+		name: "refused", label: "Refused IQNs", type: "select", when: () => refused.length > 0,
+		choices: [["", "None of these"], ...refused.map(({ initiator, address }): Choice => [initiator, `${initiator} from ${address}`])],
+		help: "These tried to log in. Any computer can claim any name, so choose one only if the address is this host's.",
+	};
+	const fields: Field[] = [
+		{
+			name: "initiators", label: "IQN", required: true, initial: host.initiators.join(","), when: values => !values.refused,
+			help: "Windows shows it in iSCSI Initiator › Configuration, and Linux in /etc/iscsi/initiatorname.iscsi.",
+		},
+		{ ...groupField(hosts), initial: host.group ?? "" },
+	];
+	return {
+		title: `Edit ${host.name}`, verb: "Save", fields: [pick, ...fields],
+		command: values => ({
+			name: "host set", args: [host.name, ...edited({ ...values, initiators: values.refused || values.initiators }, fields)],
+		}),
+		next: "Download the host's script again, and run it there.",
+	};
+}
+
+export interface Script {
+	host: string;
+	extension: string;
+}
+
+export const lastDownload = createStore<Script | null>(null);
+export const scriptFile = ({ host, extension }: Script) => `connect-${host}.${extension}`;
+export const isWindows = (host: Host) => host.initiators[0].startsWith("iqn.1991-05.com.microsoft:");
 
 function saveFile(name: string, text: string) {
 	// In Cockpit's frame, a browser may take the download for a navigation that the security policy forbids.
@@ -32,13 +65,12 @@ function saveFile(name: string, text: string) {
 	URL.revokeObjectURL(link.href);
 }
 
-async function downloadScript({ name }: Host): Promise<Form> {
+export async function downloadScript({ name }: Host): Promise<Form> {
 	const { portals } = await ask<{ portals: Portal[] }>("portal list");
 	const networks = [...new Set(portals.flatMap(portal => portal.networks))];
 	return {
 		title: `Download the script for ${name}`, verb: "Download", dryRun: "none",
-		text: "Run it on the host, as administrator in PowerShell or as root with sh. It connects all paths, now and at each boot. "
-			+ "It contains the host's CHAP secret, so delete it afterwards.",
+		text: "It connects all paths of the host, now and at each boot. After the download, you get the line that runs it.",
 		fields: [
 			{ name: "platform", label: "Platform", type: "select", choices: [["", "Detect from the IQN"], ...PLATFORMS] },
 			{ name: "network", label: "Networks", type: "select", choices: [["", "All"], ...choices(networks)] },
@@ -49,7 +81,13 @@ async function downloadScript({ name }: Host): Promise<Form> {
 			},
 		],
 		command: values => ({ name: "host script", args: [name, ...given(values, "platform", "network", "address")] }),
-		done: ({ text = "", extension }) => saveFile(`connect-${name}.${extension}`, text),
+		done({ text = "", extension = "" }) {
+			const script = { host: name, extension };
+			saveFile(scriptFile(script), text);
+			lastDownload.update(() => script);
+			if (cockpit.location.path[0] !== "hosts")
+				cockpit.location.go(["hosts", name]);
+		},
 	};
 }
 
@@ -66,7 +104,7 @@ const retireSecret = ({ name }: Host): Form => ({
 	command: () => ({ name: "secret retire", args: [name] }),
 });
 
-const forgetPaths = ({ name }: Host): Form => ({
+export const forgetPaths = ({ name }: Pick<Host, "name">): Form => ({
 	title: `Forget the missing paths of ${name}`, verb: "Forget", dryRun: "none",
 	text: "Paths that are down are no longer expected, as after a network card was removed. The host is not affected.",
 	command: () => ({ name: "host forget-paths", args: [name] }),
@@ -84,5 +122,10 @@ export const hostActions = (host: Host): Record<"buttons" | "menu", ActionSet> =
 		"Retire old secret": host.has_previous_secret && (() => retireSecret(host)),
 		"Download script": () => downloadScript(host),
 	},
-	menu: { "Rotate secret": () => rotateSecret(host), "Forget missing paths": () => forgetPaths(host), "Remove": () => removeHost(host) },
+	menu: {
+		"Edit": () => editHost(host),
+		"Rotate secret": () => rotateSecret(host),
+		"Forget missing paths": () => forgetPaths(host),
+		"Remove": () => removeHost(host),
+	},
 });

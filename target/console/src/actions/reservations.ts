@@ -21,7 +21,7 @@ const clearReservation = ({ name }: Reservation): Form => ({
 	command: () => ({ name: "pr clear", options: ["--force"], args: [name] }),
 });
 
-const pruneRegistrations = ({ name }: Reservation): Form => ({
+export const pruneRegistrations = ({ name }: Pick<Reservation, "name">): Form => ({
 	title: `Remove stale registrations of ${name}`, verb: "Remove", confirm: name,
 	text: "Removes the registrations of paths that are not logged in. The reservation stays.",
 	command: () => ({ name: "pr prune", options: ["--force"], args: [name] }),

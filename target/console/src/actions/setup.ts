@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Command } from "../cli/command";
 import { completions } from "../cli/run";
+import { loadStorage } from "../cli/storage";
 import { choices, type Form, given } from "../forms/form";
-import { IQN_HELP, PLATFORMS } from "./fields";
+import { OTHER_STORE } from "../forms/storageInputs";
+import { IQN_HELP, MORE_STORAGE, PLATFORMS, storeInput } from "./fields";
 
 const START: Command = { program: "systemctl", name: "enable", options: ["--now"], args: ["holdfast"] };
 
@@ -33,15 +35,19 @@ export const setUp = async (): Promise<Form> => ({
 		},
 		{
 			name: "--disk", label: "Disks", type: "rows", required: true, columns: ["Disk name", "Size or device"], add: "Add another disk",
-			help: "A size such as 500G or 2T creates a thin file. A path such as /dev/vg/csv1 uses that device.",
-			errors: /^targets\[1\]\.luns/,
+			withDevices: true,
+			help: "A thin disk needs a size, such as 500G or 2T, and takes space as hosts write. "
+				+ "An empty drive becomes one fast disk, but each of its snapshots is a full copy.",
 		},
-		{ name: "--data-dir", label: "Directory", initial: "/srv/holdfast", help: "For the files of new disks and of the witness." },
+		{ name: "store", label: "File system", ...storeInput(await loadStorage(), false), help: "For thin disks and the witness." },
+		{ name: "--data-dir", label: "Directory", required: true, when: values => values.store === OTHER_STORE },
+		MORE_STORAGE,
 	],
 	command(values) {
 		const each = (option: string, separator: string) => values[option].split(separator).map(value => `${option}=${value}`);
 		const repeated = [...each("--network", ","), ...each("--host", "\n"), ...each("--disk", "\n")];
-		return { name: "init", options: [...given(values, "--platform", "--data-dir"), ...repeated] };
+		const directory = values.store === OTHER_STORE ? values["--data-dir"] : values.store.slice(0, -1);
+		return { name: "init", options: [...given({ ...values, "--data-dir": directory }, "--platform", "--data-dir"), ...repeated] };
 	},
 	followUp: START,
 	done: () => cockpit.location.go(["hosts"]),

@@ -17,7 +17,7 @@ export const addTarget = async ([first]: Target[]): Promise<Form> => ({
 	command: values => ({ name: "target add", args: [values.name, ...given(values, "hosts")] }),
 });
 
-export const admitHost = async ({ name }: Target): Promise<Form> => ({
+export const admitHost = async ({ name }: Pick<Target, "name">): Promise<Form> => ({
 	title: `Admit a host to ${shortName(name)}`, verb: "Admit",
 	fields: [{ name: "host", label: "Host or group", type: "select", required: true, choices: await hostsAndGroups() }],
 	command: values => ({ name: "initiator allow", args: [name, values.host] }),

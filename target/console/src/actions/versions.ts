@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // A source is a backup job or a destination.
-import type { Version } from "../cli/results";
+import type { Lun, Version } from "../cli/results";
+import { ask, completions } from "../cli/run";
 import { type Field, flag, type Form, given } from "../forms/form";
-import { nameField, recoveryTargetField } from "./fields";
+import { nameField, recoveryTargetField, targetChoices } from "./fields";
 import { NO_SNAPSHOT, UNMOUNT_FIRST } from "./snapshots";
 
 export const versionId = (version: Version) => `${version.lun}@${version.name}`;
 
 const salvage = (version: Version): Field => ({
-	name: "--salvage", label: "Restore what is not damaged", type: "checkbox", when: () => version.state === "damaged",
+	name: "--salvage", label: "Restore what is not damaged", type: "checkbox",
+	help: version.state === "damaged" ? "Damaged blocks become zeroes." : "Only needed if the review finds damage.",
 });
 
 export const verify = (source: string, version?: Version): Form => ({
@@ -29,17 +31,38 @@ export const restoreCopy = async (source: string, version: Version): Promise<For
 	next: "Run the script of the recovery host there, or rescan its disks.",
 });
 
-export const restoreInPlace = (source: string, version: Version): Form => ({
-	title: `Restore ${versionId(version)} in place`, verb: "Restore", dryRun: "slow", confirm: version.lun,
-	text: `This replaces all data of ${version.lun}, or adds the disk again if it is gone. ${UNMOUNT_FIRST}`,
-	fields: [NO_SNAPSHOT, salvage(version)],
-	command: values => ({
-		name: "backup restore",
-		options: ["--force", "--online", ...flag(values, "--no-snapshot"), ...flag(values, "--salvage")],
-		args: [source, versionId(version)],
-	}),
-	next: "Hosts can mount the disk again.",
-});
+const WITH_WWID: Field = {
+	name: "--with-wwid", label: "Also restore its unique ID (WWID)", type: "checkbox",
+	help: "For a new disk that replaces a lost one, so that hosts and the backup job take it for the old one.",
+};
+
+export async function restoreInPlace(source: string, version: Version): Promise<Form> {
+	const lun = version.witness ?? version.lun;
+	const exists = (await completions("lun show")).includes(lun);
+	const store = exists ? (await ask<{ luns: Lun[] }>("lun show", lun)).luns[0].backing_store : null;
+	const replaced: Field = {
+		name: "replaced", label: `${store} is a replacement: overwrite it`, type: "checkbox", when: () => !!store?.startsWith("/dev/"),
+		help: "Otherwise only the disk's original device is written to.",
+	};
+	const fields: Field[] = exists ? [NO_SNAPSHOT, WITH_WWID, replaced] : [
+		{ name: "--target", label: "Target", type: "select", choices: [["", "Its former target"], ...(await targetChoices()).all] },
+	];
+	return {
+		title: `Restore ${versionId(version)} in place`, verb: "Restore", dryRun: "slow", confirm: lun,
+		text: exists ? `This replaces all data of ${lun}. ${UNMOUNT_FIRST}` : `This server has no disk ${lun}, so it is added again.`,
+		fields: [...fields, salvage(version)],
+		quickCheck: exists ? { name: "lun offline", args: [lun] } : undefined,
+		command: values => ({
+			name: "backup restore",
+			options: [
+				...(exists ? ["--force", "--online"] : given(values, "--target")),
+				...["--no-snapshot", "--with-wwid", "--salvage"].flatMap(option => flag(values, option)),
+			],
+			args: [source, versionId(version), ...(values.replaced ? [`path=${store}`] : [])],
+		}),
+		next: "Hosts can mount the disk again.",
+	};
+}
 
 export const deleteVersion = (source: string, version: Version): Form => ({
 	title: `Delete ${versionId(version)}`, verb: "Delete", dryRun: "none", confirm: version.name,

@@ -7,7 +7,9 @@ export interface Problem {
 	level: "warning" | "critical";
 	text: string;
 	advice: string | null;
+	full_advice?: string;
 	repair: string | null;
+	repair_args?: string[] | null;
 	acknowledged: boolean;
 	since: string;
 }
@@ -37,6 +39,7 @@ export interface Standby {
 	role: string;
 	active: string | null;
 	message: string;
+	problems: string[];
 }
 
 export interface Config {
@@ -51,17 +54,17 @@ export interface Lun {
 	type: "data" | "witness";
 	size: number;
 	state: string;
+	served: boolean;
+	backing_store: string | null;
+	limits: { iops: number; bandwidth: number };
+	snapshots: { count: number } | null;
+}
+
+export interface LunDetails extends Lun {
 	state_text: string;
 	advice: string | null;
 	why: string | null;
 	naa: string | null;
-	backing_store: string | null;
-	limits: { iops: number; bandwidth: number };
-	snapshots: { count: number } | null;
-	pr: { type: number; type_name: string | null };
-}
-
-export interface LunDetails extends Lun {
 	settings: { snapshots: { every: number | null; at: string | null; keep: number } };
 	access: { host?: string; initiator?: string; readonly: boolean }[];
 }
@@ -127,6 +130,7 @@ export interface Version {
 	time: string | null;
 	state: string;
 	damaged: string | null;
+	witness?: string;
 	size: number;
 	stored: number;
 }
@@ -170,7 +174,7 @@ export interface Pair {
 	fencing: string;
 	servers: { name: string; state: string; disk: string | null }[];
 	replica: { connection: string; in_sync: boolean; out_of_sync: number } | null;
-	warnings: { severity: string; text: string; advice: string | null; repair: string | null }[];
+	warnings: { kind: string; severity: string; text: string; advice: string | null; repair: string | null }[];
 }
 
 export interface Effect {
@@ -181,6 +185,7 @@ export interface Effect {
 /** Of a change or its dry run. Each command has only some of the members. */
 export interface Change {
 	effects?: Effect[];
+	activity?: { in_use: boolean };
 	warnings?: string[];
 	steps?: string[];
 	pruned?: { initiator: string }[];

@@ -3,6 +3,8 @@
 import { type Command, words } from "./command";
 
 export interface Failure {
+	/** The whole output, for a command that also has a result when it fails. */
+	partial?: unknown;
 	/** That of holdfast(8), or Cockpit's, such as "access-denied". */
 	code: string;
 	message: string;
@@ -26,7 +28,7 @@ const DETACHED = ["setsid", "--fork", "--wait", "env", "--ignore-signal=PIPE"];
 
 async function spawn<T>(prefix: string[], command: Command, onProgress?: OnProgress): Promise<Outcome<T>> {
 	const argv = [...prefix, ...(command.program ? [command.program] : ["holdfast", "--json=lines"]), ...words(command)];
-	const child = cockpit.spawn(argv, { superuser: "require", err: "message", directory: "/" });
+	const child = cockpit.spawn(argv, { superuser: "require", err: "message", directory: "/", environ: ["HOLDFAST_HINTS=0"] });
 	const outcome = { notices: [] as string[], bytes: 0 };
 	let result: T | undefined, error: Failure | undefined, partial = "";
 
@@ -41,7 +43,7 @@ async function spawn<T>(prefix: string[], command: Command, onProgress?: OnProgr
 			else if (object.notice)
 				outcome.notices.push(object.notice);
 			else if (object.error)
-				error = object.error;
+				error = { ...object.error, partial: object };
 			else
 				result = object;
 		}

@@ -3,8 +3,10 @@
 import { Button, MenuToggle } from "@patternfly/react-core";
 import EllipsisIcon from "@patternfly/react-icons/dist/esm/icons/ellipsis-v-icon";
 import { ActionsColumn } from "@patternfly/react-table";
+import type { PropsWithChildren } from "react";
 import type { Failure } from "../cli/run";
 import { createStore } from "../store";
+import { Boundary } from "../widgets/Boundary";
 import { reportFailure } from "../widgets/Reports";
 import type { Form } from "./form";
 import { FormDialog } from "./FormDialog";
@@ -17,7 +19,12 @@ const opened = createStore<Form | null>(null);
 /** The open form. It outlives its page, as when a switch stops the daemon. */
 export function OpenForm() {
 	const form = opened.useValue();
-	return form && <FormDialog form={form} close={() => opened.update(() => null)} />;
+	const close = () => opened.update(() => null);
+	const onError = (message: string) => {
+		close();
+		reportFailure(`The dialog “${form?.title}”`, { code: "internal", message });
+	};
+	return form && <Boundary onError={onError}><FormDialog form={form} close={close} /></Boundary>;
 }
 
 async function open(title: string, make: () => Form | Promise<Form>) {
@@ -32,12 +39,15 @@ async function open(title: string, make: () => Form | Promise<Form>) {
 const items = (actions: ActionSet) =>
 	Object.entries(actions).flatMap(([title, make]) => (make ? [{ title, onClick: () => open(title, make) }] : []));
 
-export function Actions({ buttons = {}, menu = {}, isPrimary }: { buttons?: ActionSet; menu?: ActionSet; isPrimary?: boolean }) {
+type Props = PropsWithChildren<{ buttons?: ActionSet; menu?: ActionSet; isPrimary?: boolean }>;
+
+export function Actions({ buttons = {}, menu = {}, isPrimary, children }: Props) {
 	return (
 		<div className="actions">
 			{items(buttons).map(({ title, onClick }, i) => (
 				<Button key={title} variant={isPrimary && !i ? "primary" : "secondary"} onClick={onClick}>{title}</Button>
 			))}
+			{children}
 			{items(menu).length > 0 && (
 				<ActionsColumn items={items(menu)} popperProps={{ position: "end", preventOverflow: true }}
 					actionsToggle={({ toggleRef, onToggle, isOpen }) => (

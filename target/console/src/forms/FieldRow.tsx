@@ -8,6 +8,7 @@ import { explanation } from "../widgets/FailureAlert";
 import { Lines } from "../widgets/Lines";
 import type { Field } from "./form";
 import { type InputProps, RowsInput, SeveralInput, SizeInput } from "./inputs";
+import { MoreStorage, StoreInput } from "./storageInputs";
 
 function Input({ field, ...props }: InputProps & { field: Field }) {
 	const { common, value, onChange } = props;
@@ -23,7 +24,11 @@ function Input({ field, ...props }: InputProps & { field: Field }) {
 	case "several":
 		return <SeveralInput {...props} choices={field.choices} />;
 	case "rows":
-		return <RowsInput {...props} columns={field.columns} add={field.add} />;
+		return <RowsInput {...props} {...field} />;
+	case "store":
+		return <StoreInput {...props} withDevices={field.withDevices} />;
+	case "more-storage":
+		return <MoreStorage />;
 	case "size":
 	case "rate":
 		return <SizeInput {...props} isRate={field.type === "rate"} />;
@@ -33,8 +38,9 @@ function Input({ field, ...props }: InputProps & { field: Field }) {
 	}
 }
 
+/** The details of an invalid configuration are about other fields, or follow from this one. */
 const besideField = (error: Failure) =>
-	[error.message.replace(`${error.field}: `, ""), ...explanation(error).filter(line => line !== "nothing was changed")];
+	[error.message.replace(`${error.field}: `, ""), ...(error.code === "invalid" ? [] : explanation(error))];
 
 interface Props extends Omit<InputProps, "common"> {
 	field: Field;
@@ -43,11 +49,12 @@ interface Props extends Omit<InputProps, "common"> {
 }
 
 export function FieldRow({ field, error, isMissing, ...props }: Props) {
+	const isList = field.type === "several" || field.type === "store" || field.type === "more-storage";
 	const id = useId();
 	const complaint = error ? besideField(error) : isMissing && ["This is required."];
 	return (
 		<FormGroup fieldId={id} label={field.type === "checkbox" ? undefined : field.label} isRequired={field.required}
-			role={field.type === "several" || field.type === "rows" ? "group" : undefined} hasNoPaddingTop={field.type === "several"}>
+			role={isList || field.type === "rows" ? "group" : undefined} hasNoPaddingTop={isList}>
 			<Input {...props} field={field} common={{ id, "aria-describedby": `${id}-help`, validated: complaint ? "error" : "default" }} />
 			<FormHelperText>
 				<HelperText id={`${id}-help`} isLiveRegion>

@@ -18,21 +18,10 @@ const initialValue = (field: Field) => field.initial ?? (field.type === "select"
 const ignoreDoubleClick = (event: MouseEvent) => event.detail > 1 && event.preventDefault();
 const ignoreHeldEnter = (event: KeyboardEvent) => event.key === "Enter" && event.repeat && event.preventDefault();
 
-/** The field that an error is about, and the part of the error that belongs beside it. */
-function blame(fields: Field[], error: Failure) {
-	const named = fields.length === 1 && fields[0].required && ABOUT_INPUT.includes(error.code)
-		? fields[0]
-		: fields.find(({ name, errors }) => error.field === name || error.field?.endsWith(`.${name}`) || errors?.test(error.message));
-	if (named)
-		return { field: named, error };
-	// The first error may follow from a later one: a disk with a bad name gets no path.
-	for (const field of fields) {
-		const message = error.details?.find(line => line.startsWith(`${field.name}: `));
-		if (message)
-			return { field, error: { ...error, field: field.name, message, details: [] } };
-	}
-	return undefined;
-}
+/** The field that an error is about. */
+const blame = (fields: Field[], error: Failure) => (fields.length === 1 && fields[0].required && ABOUT_INPUT.includes(error.code)
+	? fields[0]
+	: fields.find(({ name }) => error.field === name || error.field?.endsWith(`.${name}`)));
 
 export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 	const all = form.fields ?? [];
@@ -87,7 +76,7 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 					<fieldset className="stack" disabled={applying}>
 						{fields.map(field => (
 							<FieldRow key={field.name} field={field} value={typed[field.name]} onChange={value => edit(field, value)}
-								error={field === blamed?.field ? blamed.error : undefined} isMissing={missing.includes(field)} />
+								error={field === blamed ? step.error : undefined} isMissing={missing.includes(field)} />
 						))}
 					</fieldset>
 					<div id="change-outcome" className="stack" aria-live="polite">

@@ -9,21 +9,20 @@ import type { Step } from "./useChange";
 
 /** What a change will do, according to its dry run. */
 export function Preview({ step: { preview = {}, objection }, commands }: { step: Step; commands: Command[] }) {
-	const { effects, steps, warnings, note, diff } = preview;
+	const { activity, effects, steps, warnings, note, diff } = preview;
 	const onHosts = effectTexts(preview);
 	return (
 		<>
 			{onHosts && (
 				<Alert isInline variant={effects?.some(effect => effect.force) ? "warning" : "info"} title="Effect on hosts">
 					<Lines lines={onHosts.length ? onHosts : ["No connected host loses access."]} />
+					{activity?.in_use === false && "No host is writing to the disk now, but an idle one may still have it mounted."}
 				</Alert>
 			)}
 			{steps && <Alert isInline variant="info" title="Steps"><Lines lines={steps.length ? steps : ["Nothing to do."]} /></Alert>}
-			{warnings?.map(warning => <Alert key={warning} isInline variant="warning" title={warning} />)}
+			{warnings?.map(warning => <Alert key={warning} isInline variant="warning" title={<Lines lines={[warning]} />} />)}
 			{objection && <FailureAlert error={objection} variant="warning" />}
-			{note?.includes("WARNING")
-				? <Alert isInline variant="warning" title="Note"><Lines lines={[note]} /></Alert>
-				: <Lines lines={[note && `Note: ${note}`]} />}
+			<Lines lines={[note && `Note: ${note}`]} />
 			<div>
 				<strong>Equivalent command</strong>
 				{commands.map(command => <Copyable key={command.name} text={commandLine(command)} />)}

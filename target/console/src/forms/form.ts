@@ -15,14 +15,16 @@ export type Input =
 	| { type: "size" | "rate" }
 	/** "several" separates its values by commas. */
 	| { type: "select" | "several"; choices: Choice[] }
-	/** One line of LEFT=RIGHT for each row. */
-	| { type: "rows"; columns: [string, string]; add: string };
+	/** "" for data_dir, a directory with a final slash, a device, or OTHER_STORE. These need loadStorage(). */
+	| { type: "store"; withDevices: boolean }
+	/** Only advice, without a value. */
+	| { type: "more-storage" }
+	/** One line of LEFT=RIGHT for each row. withDevices: RIGHT can be chosen from the empty devices. */
+	| { type: "rows"; columns: [string, string]; add: string; withDevices?: boolean };
 
 export type Field = Input & {
 	/** As `field` in the command's errors, so that they appear beside it. */
 	name: string;
-	/** Matches messages about it whose error names no field. */
-	errors?: RegExp;
 	label: string;
 	help?: string;
 	initial?: string;
@@ -42,6 +44,8 @@ export interface Form {
 	followUp?: Command;
 	/** "none": the command has none. "slow": it reads all data, so the user may skip it. */
 	dryRun?: "none" | "slow";
+	/** Gives the preview if the user skips a slow dry run. */
+	quickCheck?: Command;
 	/** For a command whose dry run does not report them. Throws a Failure. */
 	effects?: () => Promise<Effect[]>;
 	/** The name that must be typed, because data is at stake. */

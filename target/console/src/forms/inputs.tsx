@@ -2,8 +2,9 @@
 // The inputs that consist of several controls. form.ts describes their values.
 import { Button, Checkbox, FormSelect, FormSelectOption, SearchInput, TextInput } from "@patternfly/react-core";
 import TrashIcon from "@patternfly/react-icons/dist/esm/icons/trash-icon";
-import { useState } from "react";
-import type { Choice } from "./form";
+import { Fragment, useState } from "react";
+import type { Choice, Input } from "./form";
+import { DeviceSelect } from "./storageInputs";
 
 export interface InputProps {
 	common: { id: string; "aria-describedby": string; validated: "error" | "default" };
@@ -53,27 +54,36 @@ export function SeveralInput({ common, value, onChange, choices }: InputProps & 
 	);
 }
 
-export function RowsInput({ common, onChange, columns, add }: InputProps & { columns: string[]; add: string }) {
-	const [rows, setRows] = useState([["", ""]]);
+const DEVICE = 2; // the cell of a row that replaces its right one
+
+export function RowsInput({ common, onChange, columns, add, withDevices }: InputProps & Extract<Input, { type: "rows" }>) {
+	const [rows, setRows] = useState([["", "", ""]]);
 	const update = (next: string[][]) => {
 		setRows(next);
-		onChange(next.map(([left, right]) => (right ? `${left}=${right}` : left)).filter(Boolean).join("\n"));
+		onChange(next.map(([left, right, device]) => (device || right ? `${left}=${device || right}` : left)).filter(Boolean).join("\n"));
 	};
 	const edit = (row: string[], column: number, text: string) =>
 		update(rows.map(other => (other === row ? row.map((cell, i) => (i === column ? text.trim() : cell)) : other)));
 	return (
 		<div className="rows">
 			{rows.map((row, n) => (
-				<div key={n} className="inputs">
-					{columns.map((label, i) => (
-						<TextInput {...common} key={label} id={undefined} aria-label={`${label} ${n + 1}`} placeholder={label}
-							spellCheck={false} value={row[i]} onChange={(_, text) => edit(row, i, text)} />
-					))}
-					<Button variant="plain" icon={<TrashIcon />} aria-label={`Remove row ${n + 1}`} isDisabled={rows.length === 1}
-						onClick={() => update(rows.filter(other => other !== row))} />
-				</div>
+				<Fragment key={n}>
+					<div className="inputs">
+						{columns.slice(0, row[DEVICE] ? 1 : 2).map((label, i) => (
+							<TextInput {...common} key={label} id={undefined} aria-label={`${label} ${n + 1}`} placeholder={label}
+								spellCheck={false} value={row[i]} onChange={(_, text) => edit(row, i, text)} />
+						))}
+						<Button variant="plain" icon={<TrashIcon />} aria-label={`Remove row ${n + 1}`} isDisabled={rows.length === 1}
+							onClick={() => update(rows.filter(other => other !== row))} />
+					</div>
+					{withDevices && (
+						<DeviceSelect label={`Storage ${n + 1}`} none="Thin disk on the file system below" value={row[DEVICE]}
+							taken={rows.filter(other => other !== row).map(other => other[DEVICE])}
+							onChange={to => edit(row, DEVICE, to)} />
+					)}
+				</Fragment>
 			))}
-			<div><Button variant="link" isInline onClick={() => setRows([...rows, ["", ""]])}>{add}</Button></div>
+			<div><Button variant="link" isInline onClick={() => setRows([...rows, ["", "", ""]])}>{add}</Button></div>
 		</div>
 	);
 }

@@ -34,9 +34,9 @@ export function useChange(form: Form, values: Values, close: () => void, revokeC
 		return { isAwaited, onProgress: (progress: Progress) => isAwaited() && setStep({ ...next, progress }) };
 	}
 
-	async function check() {
+	async function check(asked = plain) {
 		const { isAwaited, onProgress } = begin({ name: "checking" });
-		const outcome = await dryRun(form, plain, onProgress);
+		const outcome = await dryRun(form, asked, onProgress);
 		if (isAwaited())
 			setStep({ name: outcome.error ? "editing" : "reviewing", ...outcome });
 	}
@@ -86,5 +86,11 @@ export function useChange(form: Form, values: Values, close: () => void, revokeC
 		begin(next);
 	}
 
-	return { step, command, needsForce, check, apply, reset: () => abandon(first), skipCheck: () => abandon({ name: "reviewing" }) };
+	function skipCheck() {
+		abandon({ name: "reviewing" });
+		if (form.quickCheck)
+			check(form.quickCheck);
+	}
+
+	return { step, command, needsForce, check, apply, reset: () => abandon(first), skipCheck };
 }

@@ -4,8 +4,9 @@ import { intervalText } from "../actions/fields";
 import { deleteVersion, restoreCopy, restoreInPlace, verify, versionId } from "../actions/versions";
 import type { Backup, Version } from "../cli/results";
 import { ONCE, useQuery } from "../cli/useQuery";
-import { size, some, time } from "../format";
+import { some, time } from "../format";
 import { Actions } from "../forms/Actions";
+import { sizeColumn, timeColumn } from "../widgets/columns";
 import { Facts } from "../widgets/Facts";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
@@ -20,10 +21,10 @@ const Versions = ({ source }: { source: string }) => (
 				<List noun="versions" rows={[...versions].sort((a, b) => b.name.localeCompare(a.name))} id={versionId}
 					empty="Each run of a job adds one." columns={{
 						"Disk": version => version.lun,
-						"Taken": version => time(version.time),
+						"Taken": timeColumn<Version>(version => version.time),
 						"State": version => <><State state={version.state} /> {version.damaged}</>,
-						"Disk size": version => size(version.size),
-						"Stored": version => size(version.stored),
+						"Disk size": sizeColumn<Version>(version => version.size),
+						"Stored": sizeColumn<Version>(version => version.stored),
 					}} actions={version => (
 						<Actions buttons={{ "Restore as new disk": () => restoreCopy(source, version) }} menu={{
 							"Restore in place": () => restoreInPlace(source, version),

@@ -3,8 +3,9 @@ import { Alert } from "@patternfly/react-core";
 import { useState } from "react";
 import { addBackup, backupActions, openDestination, showKey } from "../actions/backups";
 import type { Backup, Status } from "../cli/results";
-import { some, time } from "../format";
+import { some } from "../format";
 import { Actions } from "../forms/Actions";
+import { timeColumn } from "../widgets/columns";
 import { Copyable } from "../widgets/Copyable";
 import { PageLink } from "../widgets/links";
 import { List } from "../widgets/List";
@@ -28,10 +29,10 @@ export function BackupsPage({ backups: { jobs, without_backup = [] } }: { backup
 			<List noun="backup jobs" rows={jobs} id={job => job.name}
 				empty="A job copies disks to a directory or to another server. For a server, get the SSH key first." columns={{
 					"Name": job => <PageLink page="backups" name={job.name} />,
-					"State": job => <BackupState job={job} />,
+					"State": { cell: job => <BackupState job={job} />, sortBy: job => job.state },
 					"Disks": job => some(job.luns),
 					"Destination": job => job.to,
-					"Newest version": job => time(job.last_success),
+					"Newest version": timeColumn<Backup>(job => job.last_success),
 				}} actions={job => <Actions {...backupActions(job)} />} />
 			{without_backup.length > 0 && <Alert isInline isPlain variant="info" title={`Without a backup: ${some(without_backup)}`} />}
 		</Section>

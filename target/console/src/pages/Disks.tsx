@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import { addDisk, diskMenu, growDisk } from "../actions/disks";
 import type { Lun } from "../cli/results";
-import { useQuery } from "../cli/useQuery";
+import { useLuns } from "../cli/useLuns";
 import { shortName, size } from "../format";
 import { Actions } from "../forms/Actions";
+import { latencyText, usedText, useUsage } from "../history/usage";
+import { sizeColumn } from "../widgets/columns";
 import { PageLink } from "../widgets/links";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
@@ -12,20 +14,30 @@ import { State } from "../widgets/State";
 export const limitsText = ({ limits: { iops, bandwidth } }: Lun) =>
 	[iops && `${iops.toLocaleString()} IOPS`, bandwidth && `${size(bandwidth)}/s`].filter(Boolean).join(", ") || "None";
 
+function DiskList({ luns }: { luns: Lun[] }) {
+	const usage = useUsage();
+	return (
+		<List noun="disks" rows={luns} id={lun => `${lun.name} ${lun.state}`} empty="Add one for your hosts." columns={{
+			"Name": lun => <><PageLink page="disks" name={lun.name} />{lun.type === "witness" && " (witness)"}</>,
+			"State": lun => <State state={lun.state} />,
+			"Size": sizeColumn<Lun>(lun => lun.size || null),
+			"Used": { cell: lun => usedText(usage.get(lun.name)), sortBy: lun => usage.get(lun.name)?.used ?? null },
+			"Latency": {
+				cell: lun => latencyText(lun.state, usage.get(lun.name)),
+				sortBy: lun => usage.get(lun.name)?.mean_us ?? usage.get(lun.name)?.worst_us ?? null,
+			},
+			"Target / LUN": lun => `${shortName(lun.target)} / ${lun.lun}`,
+			"Snapshots": lun => (lun.state === "elsewhere" ? "–" : (lun.snapshots?.count ?? 0)),
+			"Limits": limitsText,
+		}} actions={lun => <Actions menu={{ "Grow": () => growDisk(lun), ...diskMenu(lun) }} />} />
+	);
+}
+
 export const DisksPage = () => (
 	<Section title="Disks" actions={<Actions isPrimary buttons={{ "Add disk": addDisk }} />}>
-		<p className="subtle">Select a disk for its snapshots and reservations.</p>
-		<Loaded query={useQuery<{ luns: Lun[] }>({ name: "lun list" })}>
-			{({ luns }) => (
-				<List noun="disks" rows={luns} id={lun => `${lun.name} ${lun.state}`} empty="Add one for your hosts." columns={{
-					"Name": lun => <><PageLink page="disks" name={lun.name} />{lun.type === "witness" && " (witness)"}</>,
-					"State": lun => <State state={lun.state} />,
-					"Size": lun => size(lun.size || null),
-					"Target / LUN": lun => `${shortName(lun.target)} / ${lun.lun}`,
-					"Snapshots": lun => (lun.state === "elsewhere" ? "–" : (lun.snapshots?.count ?? 0)),
-					"Limits": limitsText,
-				}} actions={lun => <Actions menu={{ "Grow": () => growDisk(lun), ...diskMenu(lun) }} />} />
-			)}
+		<p className="subtle">Select a disk for its snapshots and reservations. Latency is the average of the last minute.</p>
+		<Loaded query={useLuns()}>
+			{({ luns }) => <DiskList luns={luns} />}
 		</Loaded>
 	</Section>
 );

@@ -3,8 +3,8 @@ import { Alert } from "@patternfly/react-core";
 import { gatewayMaintenance, moveDisk } from "../actions/servers";
 import type { Cluster } from "../cli/results";
 import { useQuery } from "../cli/useQuery";
-import { size } from "../format";
 import { Actions } from "../forms/Actions";
+import { sizeColumn } from "../widgets/columns";
 import { PageLink, ServerLink } from "../widgets/links";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
@@ -31,7 +31,7 @@ const Owners = ({ cluster }: { cluster: Cluster }) => (
 	<Section title="Disks by gateway">
 		<List noun="disks" rows={cluster.luns} id={lun => lun.name} empty="Add one on the tab Disks." columns={{
 			"Disk": lun => <PageLink page="disks" name={lun.name} />,
-			"Size": lun => size(lun.size),
+			"Size": sizeColumn(lun => lun.size),
 			"Gateway": lun => (lun.gateway ?? "None") + (lun.to ? `, moving to ${lun.to}` : ""),
 		}} actions={lun => <Actions buttons={{ "Move": () => moveDisk(lun, cluster) }} />} />
 	</Section>

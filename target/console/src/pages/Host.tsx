@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-import { hostActions } from "../actions/hosts";
+import { hostActions, isWindows, lastDownload } from "../actions/hosts";
 import type { Host, Path } from "../cli/results";
 import { useQuery } from "../cli/useQuery";
 import { shortName, some, time } from "../format";
 import { Actions } from "../forms/Actions";
+import { timeColumn } from "../widgets/columns";
 import { Facts } from "../widgets/Facts";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
 import { PathState, State } from "../widgets/State";
+import { RunScript } from "./Connect";
 
 const Paths = ({ host }: { host: string }) => (
 	<Section title="Paths">
@@ -18,12 +20,19 @@ const Paths = ({ host }: { host: string }) => (
 					"Network": path => [path.gateway, path.portal].filter(Boolean).join(": "),
 					"From": path => path.address ?? "–",
 					"State": path => <State state={path.state} />,
-					"Since": path => time(path.since),
+					"Since": timeColumn<Path>(path => path.since),
 				}} />
 			)}
 		</Loaded>
 	</Section>
 );
+
+function Steps({ host }: { host: Host }) {
+	const script = lastDownload.useValue();
+	if (script?.host === host.name)
+		return <RunScript script={script} />;
+	return host.state !== "ok" && <RunScript script={{ host: host.name, extension: isWindows(host) ? "ps1" : "sh" }} />;
+}
 
 export const HostPage = ({ name }: { name: string }) => (
 	<Loaded query={useQuery<{ hosts: Host[] }>({ name: "host show", args: [name] })}>
@@ -39,6 +48,7 @@ export const HostPage = ({ name }: { name: string }) => (
 						"Last refused login": host.last_refusal && `${time(host.last_refusal.time)}: ${host.last_refusal.why}`,
 					}} />
 				</Section>
+				<Steps host={host} />
 				<Paths host={host.name} />
 			</>
 		)}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from "react";
 import type { Status } from "../cli/results";
-import { size } from "../format";
+import { latency, rate } from "../format";
 import { Facts } from "../widgets/Facts";
 import { Section } from "../widgets/Section";
 
@@ -13,8 +13,8 @@ function rates(before: Status, now: Status, kind: "read" | "write") {
 		return "Measuring…";
 	if (!commands)
 		return "Idle";
-	const latencyMs = ((b.latency.sum_us - a.latency.sum_us) / commands / 1000).toLocaleString(undefined, { maximumFractionDigits: 2 });
-	return `${Math.ceil(commands / seconds).toLocaleString()} IOPS · ${size((b.bytes - a.bytes) / seconds)}/s · ${latencyMs} ms`;
+	const meanUs = (b.latency.sum_us - a.latency.sum_us) / commands;
+	return `${Math.ceil(commands / seconds).toLocaleString()} IOPS · ${rate((b.bytes - a.bytes) / seconds)} · ${latency(meanUs)}`;
 }
 
 /** The load between the last two statuses. */
@@ -23,7 +23,7 @@ export function Load({ status }: { status: Status }) {
 	if (status !== now)
 		setSamples([now, status]);
 	return (
-		<Section title="Load">
+		<Section title="Load" actions={<a href="#/history">Why was it slow?</a>}>
 			<Facts facts={{ "Reads": rates(before, now, "read"), "Writes": rates(before, now, "write") }} />
 		</Section>
 	);

@@ -46,7 +46,7 @@ export function OverviewPage({ status }: { status: Status }) {
 					<List noun="hosts" rows={[...status.hosts.list].sort(worstFirst)} id={host => `${host.host} ${host.initiator}`}
 						perPage={8} empty="Add one on the tab Hosts, and run its script." columns={{
 							"Host": ({ host, initiator }) => (host ? <PageLink page="hosts" name={host} /> : initiator),
-							"Paths": host => <PathState host={host} />,
+							"Paths": { cell: host => <PathState host={host} />, sortBy: host => WORST_FIRST.indexOf(host.state) },
 						}} />
 				</Section>
 				<Section title="Witness" actions={<a href="#/witness">Why did the cluster fail over?</a>}>

@@ -1,26 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 import { Alert } from "@patternfly/react-core";
-import { problemButtons } from "../actions/problems";
+import { acknowledgeButton } from "../actions/problems";
+import { remedy } from "../actions/remedies";
 import type { Problem, Status } from "../cli/results";
-import { count, time } from "../format";
+import { count } from "../format";
 import { Actions } from "../forms/Actions";
+import { timeColumn } from "../widgets/columns";
 import { Copyable } from "../widgets/Copyable";
-import { PageLink } from "../widgets/links";
+import { Go } from "../widgets/Go";
 import { List } from "../widgets/List";
 import { Section } from "../widgets/Section";
 import { State } from "../widgets/State";
 
 const rank = (problem: Problem) => (problem.acknowledged ? 2 : problem.level === "critical" ? 0 : 1);
+const sentence = (text?: string | null) => text && text.charAt(0).toUpperCase() + text.slice(1);
 
 function Description({ problem, status }: { problem: Problem; status: Status }) {
-	const host = status.hosts.list.find(({ initiator }) => initiator === problem.subject)?.host;
+	const { advice, buttons, links, needsShell } = remedy({
+		...problem,
+		host: status.hosts.list.find(({ initiator }) => initiator === problem.subject)?.host ?? undefined,
+		job: status.backups.jobs.find(({ name }) => name === problem.subject.split("/")[0]),
+	});
 	return (
-		<div className="long">
-			<strong>{problem.text}</strong>
-			<div>{problem.advice}</div>
-			{problem.repair && <Copyable text={problem.repair} />}
-			{host && <>Go to <PageLink page="hosts" name={host} /></>}
-			{/^(lun|snapshot)_/.test(problem.kind) && problem.subject && <>Go to <PageLink page="disks" name={problem.subject} /></>}
+		<div className="long rows">
+			<div>
+				<strong>{problem.text}</strong>
+				<div>{advice ?? sentence(needsShell ? problem.full_advice : problem.advice)}</div>
+				{needsShell && problem.repair && <Copyable text={problem.repair} />}
+			</div>
+			<Actions buttons={buttons}>{links?.map(link => <Go key={link[0]} link={link} />)}</Actions>
 		</div>
 	);
 }
@@ -33,9 +41,9 @@ export function Problems({ status }: { status: Status }) {
 				<List noun="problems" rows={[...status.problems].sort((a, b) => rank(a) - rank(b))} perPage={8} empty=""
 					id={problem => `${problem.key} ${problem.subject}`} columns={{
 						"Level": problem => <State state={problem.acknowledged ? "acknowledged" : problem.level} />,
-						"Problem": problem => <Description problem={problem} status={status} />,
-						"Since": problem => time(problem.since),
-					}} actions={problem => <Actions buttons={problemButtons(problem)} />} />
+						"Problem": { cell: problem => <Description problem={problem} status={status} />, sortBy: problem => problem.text },
+						"Since": timeColumn<Problem>(problem => problem.since),
+					}} actions={problem => <Actions buttons={acknowledgeButton(problem)} />} />
 			) : <Alert isInline isPlain variant="success" title="No problems" />}
 		</Section>
 	);

@@ -3,8 +3,9 @@ import { intervalText } from "../actions/fields";
 import { cloneSnapshot, deleteSnapshot, rollBack, scheduleSnapshots, takeSnapshot } from "../actions/snapshots";
 import type { LunDetails, Snapshot } from "../cli/results";
 import { useQuery } from "../cli/useQuery";
-import { duration, size, time } from "../format";
+import { duration, size } from "../format";
 import { Actions } from "../forms/Actions";
+import { timeColumn } from "../widgets/columns";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
 import { State } from "../widgets/State";
@@ -21,9 +22,9 @@ export function Snapshots({ lun }: { lun: LunDetails }) {
 					<List noun="snapshots" rows={snapshots.filter(({ state }) => state !== "bookmark").reverse()} id={({ name }) => name}
 						empty={why ?? "Take one before an update, or schedule them."} perPage={10} columns={{
 							"Name": snapshot => snapshot.name,
-							"Taken": snapshot => time(snapshot.time),
+							"Taken": timeColumn<Snapshot>(snapshot => snapshot.time),
 							"State": snapshot => <State state={snapshot.state} />,
-							"Space": snapshot => (snapshot.used === null ? "–" : size(snapshot.used)),
+							"Space": { cell: ({ used }) => (used === null ? "–" : size(used)), sortBy: ({ used }) => used },
 						}} actions={({ name }) => (
 							<Actions buttons={{ "Clone": () => cloneSnapshot(lun.name, name) }}
 								menu={{ "Roll back": () => rollBack(lun.name, name), "Delete": () => deleteSnapshot(lun.name, name) }} />

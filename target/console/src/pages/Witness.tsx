@@ -2,8 +2,10 @@
 import { Checkbox } from "@patternfly/react-core";
 import { useState } from "react";
 import type { Witness } from "../cli/results";
+import { useHostName } from "../cli/useHostName";
 import { useQuery } from "../cli/useQuery";
 import { time } from "../format";
+import { timeColumn } from "../widgets/columns";
 import { Facts } from "../widgets/Facts";
 import { Lines } from "../widgets/Lines";
 import { PageLink } from "../widgets/links";
@@ -14,31 +16,40 @@ import { Reservations } from "./Reservations";
 
 interface Log {
 	error: string | null;
-	entries: { seq: number; time: string; kind: string; text: string }[];
+	entries: { seq: number; time: string; kind: string; text: string; summary?: string }[];
 }
 
 export const NO_WITNESS = "This server has no witness (quorum) disk, so it does not record why a cluster fails over.";
 const ROUTINE = ["login", "registered", "defended", "software"];
 
-export const Owner = ({ witness: { name, state, owner } }: { witness: Witness }) => (
-	<Facts facts={{
+export function Owner({ witness: { name, state, owner } }: { witness: Witness }) {
+	const nameOf = useHostName();
+	return <Facts facts={{
 		"Disk": <><PageLink page="disks" name={name} /> <State state={state} /></>,
-		"Owner": !owner ? "Nobody" : owner.everybody ? "All registered hosts" : owner.initiator,
+		"Owner": !owner ? "Nobody" : owner.everybody ? "All registered hosts" : nameOf(owner.initiator),
 		"Since": owner && time(owner.since),
-	}} />
-);
+	}} />;
+}
 
 function History({ witness }: { witness: Witness }) {
 	const [all, setAll] = useState(false);
-	const story = useQuery<{ luns: { story: string[] }[] }>({ name: "witness explain", args: [witness.name] });
+	const [details, setDetails] = useState(false);
+	const story = useQuery<{ luns: { story: string[]; summary?: string[] }[] }>({ name: "witness explain", args: [witness.name] });
 	const log = useQuery<{ luns: Log[] }>({ name: "witness log", args: [witness.name] });
-	const filter = <Checkbox id={`all-${witness.name}`} label="Show routine events" isChecked={all} onChange={(_, on) => setAll(on)} />;
+	const filter = (
+		<div className="actions">
+			<Checkbox id={`all-${witness.name}`} label="Show routine events" isChecked={all} onChange={(_, on) => setAll(on)} />
+			<Checkbox id={`details-${witness.name}`} label="Show SCSI details" isChecked={details} onChange={(_, on) => setDetails(on)} />
+		</div>
+	);
 	return (
 		<>
 			<div className="cards">
 				<Section title="Witness"><Owner witness={witness} /></Section>
 				<Section title="Last change of owner">
-					<Loaded query={story}>{({ luns }) => <div className="rows"><Lines lines={luns[0].story} /></div>}</Loaded>
+					<Loaded query={story}>
+						{({ luns: [lun] }) => <div className="rows"><Lines lines={(!details && lun.summary) || lun.story} /></div>}
+					</Loaded>
 				</Section>
 			</div>
 			<Section title="Timeline" actions={filter}>
@@ -46,7 +57,10 @@ function History({ witness }: { witness: Witness }) {
 					{({ luns: [{ entries, error }] }) => (
 						<List noun="events" rows={entries.filter(({ kind }) => all || !ROUTINE.includes(kind)).reverse()} perPage={10}
 							id={entry => String(entry.seq)} empty={error ?? "Lost paths, challenges and takeovers appear here."}
-							columns={{ "Time": entry => time(entry.time), "Event": entry => entry.text }} />
+							columns={{
+								"Time": timeColumn<Log["entries"][number]>(entry => entry.time),
+								"Event": entry => (!details && entry.summary) || entry.text,
+							}} />
 					)}
 				</Loaded>
 			</Section>

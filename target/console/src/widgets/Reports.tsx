@@ -23,7 +23,7 @@ export function reportFailure(title: string, error: Failure) {
 }
 
 export function reportSuccess(title: string, { note, warnings, next }: { note?: string | null; warnings: string[]; next?: string }) {
-	const warns = warnings.length > 0 || Boolean(note?.includes("WARNING"));
+	const warns = warnings.length > 0;
 	add({ title: `${title}: done`, variant: warns ? "warning" : "success", lines: [note, ...warnings, next], stays: warns || !!next });
 }
 

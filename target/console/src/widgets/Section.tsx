@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-import { Bullseye, Card, CardBody, Spinner, Title } from "@patternfly/react-core";
+import { Alert, Bullseye, Card, CardBody, Spinner, Title } from "@patternfly/react-core";
 import type { ReactNode } from "react";
 import type { Query } from "../cli/useQuery";
+import { time } from "../format";
+import { Boundary } from "./Boundary";
 import { FailureAlert } from "./FailureAlert";
 
 export const Section = ({ title, actions, children }: { title: string; actions?: ReactNode; children: ReactNode }) => (
 	<Card component="section" aria-label={title}>
 		<CardBody className="stack">
 			<div className="heading"><Title headingLevel="h2">{title}</Title>{actions}</div>
-			{children}
+			<Boundary>{children}</Boundary>
 		</CardBody>
 	</Card>
 );
@@ -17,5 +19,12 @@ export const Section = ({ title, actions, children }: { title: string; actions?:
 export function Loaded<T>({ query, children }: { query: Query<T>; children: (result: T) => ReactNode }) {
 	if (query.error)
 		return <FailureAlert error={query.error} />;
-	return query.result ? children(query.result) : <Bullseye><Spinner size="lg" aria-label="Loading" /></Bullseye>;
+	if (!query.result)
+		return <Bullseye><Spinner size="lg" aria-label="Loading" /></Bullseye>;
+	return (
+		<>
+			{query.staleSince && <Alert isInline variant="warning" title={`Not updated since ${time(query.staleSince)}`} />}
+			{children(query.result)}
+		</>
+	);
 }

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the console offers for each kind of problem. tests/commands/front_end.py demands a row for each kind of a single server.
+import type { Backup, Host, Lun, Problem } from "../cli/results";
+import { ask } from "../cli/run";
+import type { ActionSet } from "../forms/Actions";
+import type { Form } from "../forms/form";
+import type { Link } from "../widgets/Go";
+import { admitHost } from "./admission";
+import { editMail, sendTest } from "./alerts";
+import { editBackup, runBackup } from "./backups";
+import { addDisk, growDisk } from "./disks";
+import { downloadScript, editHost, forgetPaths } from "./hosts";
+import { adoptDisk, changePath, moveMetrics, offered, reload, removeSnapshotCommands, reopenDisk, serveRaw } from "./repairs";
+import { pruneRegistrations } from "./reservations";
+import { upgrade } from "./setup";
+import { takeSnapshot } from "./snapshots";
+import { admitHost as admitToTarget } from "./targets";
+
+/** A problem, and the configured host or backup job that it is about. */
+export type Case = Problem & { host?: string; job?: Backup };
+
+export interface Remedy {
+	/** Replaces the daemon's advice. */
+	advice?: string;
+	buttons?: ActionSet;
+	links?: Link[];
+	/** The console cannot do it, so the daemon's advice keeps its commands. */
+	needsShell?: boolean;
+}
+
+const STORAGE: Link = ["Server's storage", "/storage", "cockpit-storaged"];
+const NETWORKING: Link = ["Server's networking", "/network", "cockpit-networkmanager"];
+const SYSTEM_LOG: Link = ["System log", "/system/logs#/?priority=warning"];
+const LOG: Link = ["Holdfast's log", "/system/services#/holdfast.service"];
+const TERMINAL: Link = ["Terminal", "/system/terminal"];
+
+const tab = (title: string): Link => [title, `#/${title.toLowerCase()}`];
+const disk = ({ subject }: Case): Link => [`Disk ${subject}`, `#/disks/${encodeURIComponent(subject)}`];
+const host = (p: Case): Link => (p.host ? [`Host ${p.host}`, `#/hosts/${encodeURIComponent(p.host)}`] : tab("Hosts"));
+const job = (p: Case): Link => (p.job ? [`Job ${p.job.name}`, `#/backups/${encodeURIComponent(p.job.name)}`] : tab("Backups"));
+
+const withHost = ({ host }: Case, form: (host: Host) => Promise<Form>) =>
+	!!host && (async () => form((await ask<{ hosts: Host[] }>("host show", host)).hosts[0]));
+const forget = (p: Case) => () => forgetPaths({ name: p.host ?? p.subject });
+const editJob = ({ job }: Case) => !!job && (() => editBackup(job));
+const runJob = ({ job }: Case) => !!job && !job.running && (() => runBackup(job));
+
+const inShell = (): Remedy => ({ needsShell: true, links: [LOG, TERMINAL] });
+const storageOrShell = (): Remedy => ({ needsShell: true, links: [STORAGE, SYSTEM_LOG, TERMINAL] });
+const repair = (p: Case): Remedy => ({ buttons: { "Repair": offered(p) } });
+const admit = (p: Case): Remedy => ({ buttons: { "Admit": () => admitHost(p) }, advice: "Shut the host down, admit it, and start it." });
+const space = (p: Case): Remedy => ({ links: [STORAGE, disk(p)] });
+const hardware = (p: Case): Remedy => ({ links: [SYSTEM_LOG, STORAGE, disk(p)] });
+const logged = (p: Case): Remedy => ({ links: [LOG, disk(p)] });
+const cluster = (): Remedy => ({ links: [tab("Witness"), tab("Hosts")] });
+const backUp = (p: Case): Remedy => ({ buttons: { "Run now": runJob(p) }, links: [job(p)] });
+const changeJob = (p: Case): Remedy => ({ buttons: { "Edit job": editJob(p) }, links: [job(p)] });
+const snapshot = (p: Case): Remedy => ({ ...logged(p), buttons: { "Take snapshot": () => takeSnapshot(p.subject) } });
+const adopt = (p: Case): Remedy => ({ buttons: { "Serve as it is": () => adoptDisk(p.subject) }, links: [STORAGE, LOG, disk(p)] });
+
+const recover = (p: Case): Remedy => ({
+	...hardware(p),
+	buttons: {
+		"Repair": offered(p, {
+			dryRun: "none", confirm: p.subject,
+			text: "Returns the disk to service. Repair its storage first. Cached writes may be lost, so check the data on the hosts.",
+		}),
+	},
+});
+
+const rescue = (p: Case): Remedy => ({
+	advice: "Do not stop Holdfast or this server, and keep the disk online. Add a new disk, and let a host move the data to it.",
+	buttons: { "Add disk": addDisk }, links: [disk(p), LOG],
+});
+
+const reconnect = (p: Case): Remedy => ({
+	advice: "Check the host and its networks. Its script connects all paths. If they are gone for good, forget them.",
+	buttons: { "Download script": withHost(p, downloadScript), "Forget paths": forget(p) }, links: [host(p), NETWORKING],
+});
+
+const REMEDIES: Record<string, (p: Case) => Remedy> = {
+	backup_damaged: p => ({ ...backUp(p), advice: "Check the destination's disk, and run the job. Delete versions that stay damaged." }),
+	backup_failed: p => ({ buttons: { "Run now": runJob(p), "Edit job": editJob(p) }, links: [job(p), STORAGE] }),
+	backup_none: backUp,
+	backup_not_mounted: p => ({ ...changeJob(p), links: [STORAGE, job(p)] }),
+	backup_overdue: backUp,
+	backup_renamed: changeJob,
+	backup_retention: p => ({
+		...backUp(p), advice: "Check the job's versions, and the disk's data if it has changed unexpectedly. Then run the job again.",
+	}),
+	backup_too_frequent: changeJob,
+	btrfs_degraded: storageOrShell,
+	ceph_degraded: inShell,
+	config_changed: p => ({ ...repair(p), advice: "The repair shows their effect before it applies them." }),
+	config_copy: storageOrShell,
+	config_invalid: inShell,
+	config_needs_restart: () => ({
+		advice: "An upgrade applies most of them, and hosts stay connected. The others need a restart of the service.",
+		buttons: { "Upgrade": upgrade }, links: [["Holdfast's service", LOG[1]]],
+	}),
+	config_not_grown: p => ({ ...repair(p), links: [STORAGE] }),
+	config_not_stored: p => ({ ...repair(p), links: [STORAGE] }),
+	daemon_down: () => ({ links: [LOG] }),
+	daemon_stopping: () => ({ links: [LOG] }),
+	duplicate_initiator: p => ({ links: [host(p)] }),
+	host_blocked: admit,
+	host_credentials: p => ({
+		advice: "Run its new script on the host, and restart the host.",
+		buttons: { "Download script": withHost(p, downloadScript) }, links: [host(p)],
+	}),
+	host_disks: reconnect,
+	host_fenced: p => ({ ...admit(p), advice: "Shut the host down. If it may rejoin its cluster, admit it and start it." }),
+	host_key: p => ({ links: [host(p)] }),
+	host_lost: reconnect,
+	host_paths: reconnect,
+	host_refused: p => ({
+		advice: "If its IQN has changed, edit the host. Then run its script there. If the login was a mistake, forget its paths.",
+		buttons: { "Download script": withHost(p, downloadScript), "Edit host": withHost(p, editHost), "Forget paths": forget(p) },
+		links: [host(p)],
+	}),
+	host_waiting: admit,
+	lun_absent: p => ({ buttons: { "Change path": () => changePath(p.subject) }, links: [STORAGE, disk(p), tab("Backups")] }),
+	lun_crashed: logged,
+	lun_damaged: p => ({ ...inShell(), buttons: adopt(p).buttons }),
+	lun_deleted: rescue,
+	lun_device_readonly: p => ({
+		...space(p), advice: "Make the device writable, and then reopen the disk.", buttons: { "Reopen": () => reopenDisk(p.subject) },
+	}),
+	lun_exchanged: p => ({
+		...logged(p), buttons: { "Reopen": () => reopenDisk(p.subject) },
+		advice: "If the new file is the right one, reopen the disk. Otherwise the original file must be moved back.",
+	}),
+	lun_failed: recover,
+	lun_fenced: p => ({ ...logged(p), buttons: { "Repair": reload } }),
+	lun_full: space,
+	lun_hung: hardware,
+	lun_image: p => ({
+		...logged(p), buttons: { "Serve unchanged": () => serveRaw(p.subject) },
+		advice: "Do not initialise it. If it is the wrong file, remove the disk and keep its data. The log says how to convert it.",
+	}),
+	lun_inaccessible: p => ({ ...storageOrShell(), buttons: { "Change path": () => changePath(p.subject) } }),
+	lun_io_errors: recover,
+	lun_lost_state: adopt,
+	lun_lost_writes: p => ({ links: [disk(p)] }),
+	lun_moved: p => ({ buttons: { "Change path": () => changePath(p.subject) }, links: [disk(p)] }),
+	lun_nearly_full: space,
+	lun_no_answer: hardware,
+	lun_no_space: p => ({ ...space(p), advice: "Extend its pool, or free space in it." }),
+	lun_odd_size: p => ({
+		...space(p), advice: "Grow it to a whole number of MiB.",
+		buttons: { "Grow": async () => growDisk((await ask<{ luns: Lun[] }>("lun show", p.subject)).luns[0]) },
+	}),
+	lun_offline: p => (p.repair ? { ...repair(p), advice: "The repair brings it online.", links: [disk(p)] } : {
+		advice: "If a recovery or another job is unfinished, let it finish. Otherwise restore the disk, repeat its clone, or delete it.",
+		links: [disk(p), tab("Backups")],
+	}),
+	lun_opening: logged,
+	lun_replaced: rescue,
+	lun_rollback_incomplete: p => ({ advice: "Repeat the rollback or the restore.", links: [disk(p), tab("Backups")] }),
+	lun_shared: logged,
+	lun_shrunk: recover,
+	lun_slow: p => ({ links: [tab("History"), SYSTEM_LOG, disk(p)] }),
+	lun_strange_state: adopt,
+	lun_unfit: logged,
+	lun_waiting_for_lock: p => ({ links: [STORAGE, ["Services", "/system/services"], disk(p)] }),
+	lun_wrong_disk: p => ({ ...adopt(p), buttons: { "Change path": () => changePath(p.subject), ...adopt(p).buttons } }),
+	metrics: () => ({ buttons: { "Change address": moveMetrics }, links: [NETWORKING] }),
+	notify: () => ({ buttons: { "Send test message": sendTest, "Edit mail": async () => editMail(await ask("config show")) } }),
+	one_path: reconnect,
+	open_target: p => ({
+		advice: "Admit the group that uses it. All other hosts are then refused.",
+		buttons: { "Admit a host": () => admitToTarget({ name: p.subject }) }, links: [tab("Hosts")],
+	}),
+	portal_down: () => ({ advice: "Give this server the address, or replace the network.", links: [NETWORKING, tab("Networks")] }),
+	raid_degraded: () => ({ advice: "Replace the failed drive, unless the RAID is already being rebuilt.", links: [STORAGE] }),
+	registrations: p => ({ buttons: { "Remove stale ones": () => pruneRegistrations({ name: p.subject }) }, links: [disk(p)] }),
+	session_limit: repair,
+	snapshot_after_pending: p => ({
+		...logged(p), buttons: { "Remove the commands": () => removeSnapshotCommands(p.subject) },
+		advice: "The command that thaws them is repeated until it succeeds. Correct the cause, or give up and remove the commands.",
+	}),
+	snapshot_failed: snapshot,
+	snapshot_history_lost: p => ({ ...space(p), advice: "Free space, enlarge the file system, or keep fewer snapshots." }),
+	snapshot_no_space: p => ({ ...space(p), advice: "Delete snapshots, or enlarge the file system." }),
+	snapshot_overdue: logged,
+	state_dir_deleted: inShell,
+	state_dir_denied: inShell,
+	state_dir_full: () => ({ links: [STORAGE] }),
+	state_dir_hidden: inShell,
+	store_too_small: p => ({ links: [disk(p), STORAGE] }),
+	witness_heartbeat_lost: cluster,
+	witness_journal_lost: () => ({ links: [STORAGE, LOG] }),
+	witness_nearly_full: space,
+	witness_no_defence: cluster,
+	witness_no_lane: p => ({ ...repair(p), advice: "The repair starts that thread. Hosts stay connected." }),
+	witness_not_watched: logged,
+	witness_one_registrant: cluster,
+	witness_owner_gone: cluster,
+	witness_path_lost: cluster,
+	witness_slow: () => ({ links: [tab("History"), SYSTEM_LOG] }),
+	zfs_degraded: storageOrShell,
+};
+
+/** Other repairs of two servers and gateways need another server, or may discard data. */
+const ofSeveralServers = (p: Case): Remedy =>
+	(p.repair_args?.[0] === "pair" && ["maintenance", "update"].includes(p.repair_args[1]) ? repair(p) : inShell());
+
+/** A witness also has the states of any LUN. */
+export const remedy = (p: Case) => (REMEDIES[p.kind] ?? REMEDIES[p.kind.replace(/^witness_/, "lun_")] ?? ofSeveralServers)(p);
