@@ -46,9 +46,8 @@ The server speaks TLS 1.2 and 1.3, and no plain HTTP.
 
 Unless *certificate* and *key* are configured, it creates a self-signed certificate on first
 use. The certificate does not expire. It names the host name, localhost and the address in
-*listen* (127.0.0.1 for a wildcard address). Clients either trust the file _certificate.pem_,
-or pin its SHA-256 fingerprint, which *holdfast token create* prints and the server logs when
-it starts.
+*listen* (127.0.0.1 for a wildcard address). Clients trust _certificate.pem_, or pin its SHA-256
+fingerprint, which *holdfast token create* prints and the server logs when it starts.
 
 To replace a self-signed certificate, delete _certificate.pem_ and restart the server. A renewed
 certificate of your own needs a restart, too.
@@ -64,39 +63,15 @@ If it crashes, its connections are lost and the main process starts a new one wi
 
 # LIMITS
 
-[[ *Limit*
-:[ *Value*
-:[ *Beyond it*
-|[ Requests from one address
-:[ *rate* per second (200), in bursts of up to 5 s
-:[ 429 *rate_limited*
-|[ New connections from one address
-:[ twice that
-:[ closed before TLS
-|[ Open connections
-:[ 128 from one address, 512 in all
-:[ closed before TLS, or left waiting
-|[ Time to send a request, to receive a response, or idle
-:[ 10 s
-:[ closed
-|[ Request line and headers
-:[ about 16 KiB
-:[ 414 or 431, without JSON
-|[ Body
-:[ 16 KiB
-:[ 413 *too_large*
-|[ Values in the query and the body
-:[ 64
-:[ 413 *too_large*
-|[ A string, or a segment of the path
-:[ 255 bytes
-:[ 400 *bad_argument*
-|[ Changes
-:[ 1 runs, 63 wait for up to 30 s
-:[ 503 *busy*
-|[ Reads (GET)
-:[ 8 run, others wait for up to 10 s
-:[ 503 *busy*
+- One address can send *rate* requests per second, in bursts of up to 5 s (429 *rate_limited*), and
+  open twice as many connections.
+- There can be 128 connections from one address, and 512 in all. Each has 10 s to send a request, to
+  receive a response, or to be idle.
+- The request line and headers can have about 16 KiB (414 or 431, without JSON).
+- A body can have 16 KiB, and with the query 64 values (413 *too_large*).
+- A string or a segment of the path can have 255 bytes (400 *bad_argument*).
+- One change runs while 63 wait for up to 30 s, and 8 reads while others wait for up to 10 s (503
+  *busy*).
 
 Reads do not wait for changes. A request that is refused with *rate_limited* or *busy* has
 changed nothing, and can be repeated.
@@ -142,7 +117,8 @@ The log goes to standard error, in the format of *holdfastd*(8). It does not dep
 
 # FILES
 
-These files are in the directory _api_ of *state_dir*.
+These files are in the directory _api_ of *state_dir*. They get the owner of *state_dir*, so that
+the daemon can include them in its configuration copy.
 
 _NAME.token_
 	The SHA-256 hash of a token, and what the token grants. Deleting the file revokes the token,

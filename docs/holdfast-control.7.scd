@@ -51,6 +51,7 @@ null), *problems* (a list of reasons why it could not take over), and the texts 
 - *problems*: each has *kind*, *subject* (or ""), *level* ("warning" or "critical"), *degree* (rises
   when it gets worse), *text*, *advice*, *repair* (a shell command, or null), *acknowledged*, an
   opaque *key*, and *since*. A restart or upgrade resets *since* unless it is acknowledged.
+  *repair_args* has the arguments of a repair that is one plain *holdfast* command, or is null.
 - *stores*: *type* ("file_system" or "pool"), *name*, *size*, *used*, *free*, the number of *luns*,
   and the sum of their sizes, *promised*. A pool's space is read every 5 minutes; null if not known.
 - *store_warnings*: degraded backing stores; they are also in *problems*.
@@ -75,6 +76,13 @@ null), *problems* (a list of reasons why it could not take over), and the texts 
   "denied" or "full"), *severity*, *text* and *advice*.
 - *config_file*: null, or why the next start would not serve the configuration in force: *path*,
   *state* ("invalid", "changed", "needs_restart", "not_grown" or "not_stored"), *text* and *advice*.
+- *config_copy*: null with a shared configuration. Otherwise *server* (its ID), *generation*,
+  *current* (in all directories), *held* (by a recovery or rehearsal), *unreadable* (files that it
+  lacks), *warnings*, and two arrays whose items have *path*, *state*, *secrets* and *error*:
+	- *directories*: "current", "pending", "failed" or "unused"; also *root_file_system*;
+	- *destinations*: "unknown" (no backup since the daemon's start), "current", "older",
+	  "unsupported", "superseded" or "failed"; also *job*, *wants_secrets*, *generation* and
+	  *failures* (in a row).
 - *notify*: null, or *text* and *advice* if the last notification has failed.
 - *metrics*: the same if the HTTP server cannot listen.
 - *replicas*: with *holdfastd --failover*, the DRBD 8.4 devices for which this server is primary.
@@ -169,6 +177,13 @@ Further members are:
 The first two return *paths*, each with *initiator* and *state*, and with *host*, *target*, *gateway*,
 *portal*, *address* and *since*, which may be null. *can-stop* prints *can_stop* and *reasons* (texts).
 The daemon returns *deployment* and its own *reasons*, without those of Pacemaker.
+*host paths* also has *unknown_initiators*: *initiator* and *address* of up to eight that this daemon
+has refused and that the configuration does not know, newest first.
+
+## host admit
+
+Takes *host* and *force*, or *all*. Returns *admitted* (initiator names and patterns) and *kept_out*,
+the remaining warnings of the kinds host_waiting, host_fenced and host_blocked.
 
 ## lun show
 
@@ -255,9 +270,9 @@ a LUN offline or deletes it, and the error for a LUN in use, have *activity*: *i
 ## upgrade
 
 *program* (its path), *old_version*, *new_version*, *dry_run*, and *edits*: the result of
-*reload --dry-run* for the file, or null after a handover from 0.3.0. Unless it is a dry run, also *pid*,
-the numbers of sessions *handed_over* and *logged_out*, and *pause_us*: the time from the hold of the
-first session until the last one was served again.
+*reload --dry-run* for the file, or null. Unless it is a dry run, also *pid*, the numbers of
+sessions *handed_over* and *logged_out*, and *pause_us*: the time from the hold of the first session
+until the last one was served again.
 
 ## snapshot list
 
@@ -298,13 +313,16 @@ has its keys, *state* ("ok", "none", "failed", "overdue", or "elsewhere" on anot
 Its *luns* include those of its targets, and *listed_luns* is the key. *skipped* names those that its
 last run left out, and *leader* the one whose gateway runs it. Beside *jobs*, *without_backup* names
 the LUNs that have no version in any job. In *backup run*, *skipped* has *name*, *error* and *advice*.
+A LUN's warning adds *lun* and *since* (its last success, or else first failure).
 
-With arguments it has *destination* and *versions*, like *backup verify*. A version has *lun*,
+With arguments it has *destination*, *versions* and *errors* (by LUN), like *backup verify*.
+A version has *lun*,
 *name*, *time*, *state*, *damaged* (the reason, or null), *size*, *data*, *stored*, *uuid*,
 *block_size*, *target* and *settings*.
 
 *backup run* has *name*, *version*, the bytes *received*, *verified* and *healed*, and *luns*: each with *name*, *read*,
-*sent*, and *tracked* (false if hashes were compared). *backup restore* is a configuration command,
+*sent*, and *tracked* (false if hashes were compared). Any *witnesses* have *name*, *directory* and
+*consistent* (false if it kept changing). *backup restore* is a configuration command,
 and adds *version* and *snapshot* (of the replaced data, or null). *backup key* has *key*.
 *--salvage* adds *lost_bytes*, *lost* (at most 1000 ranges with *offset* and *length*; the last covers
 the rest) and *uncertain* (tables are damaged, so other ranges may be wrong).
@@ -396,7 +414,7 @@ The result is a LUN list with *sequence* (of the last record), *damaged_lines*, 
 and *entries*. Each entry has:
 
 - *seq*, *time* (of the event), *written* (when it was written to the journal), *kind* and *text* (a
-  description).
+  description); most also have *summary* (the same without SCSI details).
 - *utc* and *mono* (clock values in milliseconds), and *run*.
 - depending on *kind*: *initiator*, *isid*, *group*, *other*, *how*, *type*, *flag*, *count* and
   *value*. *other* is an initiator name, or a gateway name for the kinds "started" and "stopped".
@@ -404,7 +422,7 @@ and *entries*. Each entry has:
 
 ## witness explain
 
-The result is a LUN list with *story*, a list of sentences.
+The result is a LUN list with *story*, a list of sentences, and *summary* (the same without SCSI commands).
 
 ## cluster status, and the other cluster commands
 
@@ -421,8 +439,7 @@ The result is a LUN list with *story*, a list of sentences.
 	- *hosts*: the number of initiators with a session there; null if unknown;
 	- *portals*: as other gateways report them in discovery, "ADDRESS:PORT,GROUP";
 	- *takeover_check*: the number of LUNs *checked* and *failing*, and one *reason* (or null).
-	  *takeover_check* is null if the gateway is dead, has not run the check yet, or runs
-	  version 0.2.0.
+	  It is null if the gateway is dead or has not run the check.
 - *luns*: a list. Each LUN has:
 	- *lun* (TARGET/NAME), *name* and *size*;
 	- *gateway*: the gateway that owns the LUN or owned it last, or null;
@@ -498,11 +515,12 @@ takes *force*, *dry_run*, *no_snapshot*, *salvage*, *rehearsal*, *new_device* an
 *backup key* takes *min_age*, such as "1w".
 
 *problem list* returns *problems* as in *status*. *problem ack* and *problem unack* take *kind* and
-optionally *subject*, and return the matching ones. Gateways pass *seen* to each other.
+optionally *subject*, and return the matching ones.
 
 *history* takes *since* (seconds since 1970), and returns *events*, oldest first. Each has *time*, *event*
 (begin, worse, better, end, incident, start, upgrade, stop, config, job, host, witness or gap) and *text*; and *kind*,
-*subject*, *level* and *advice*, which may be null. Gateways add *gateway*. Here and after an
+*subject*, *level* and *advice*, which may be null. The events of one problem have the same *problem*.
+A job may have *started*, and has a *level* if it failed. Gateways add *gateway*. Here and after an
 acknowledgement, *missing* lists the gateways without a complete answer.
 
 With *load* it also takes *until* and *step* (seconds; 1 gives the finest), and returns *step_s*, *points*
@@ -537,7 +555,7 @@ Two requests are cheap enough for a program that polls a daemon with thousands o
 - *lun list* with *brief* true, and optionally *target* or *lun*, returns only *target*, *lun*,
   *name*, *size*, *block_size*, *state* and *readonly*. Where they apply, it adds *naa*, *snapshots*
   (their number), *largest_snapshot* (if above *size*), *type* ("witness"), *origin*, *path*, *pool*,
-  *namespace*, *image* and *ceph_conf*.
+  *namespace*, *image*, *ceph_conf* and *limits* (*iops*, *bandwidth*).
 - *lun space* takes an absolute *directory*, or a *pool* with optional *namespace*, *ceph_conf* and
   *user*. It returns *total*, *used* and *free* bytes of the file system or pool, or zeroes without
   a Ceph manager. For the data LUNs there, of all targets or of *target*, it returns their number (*luns*), the sum of their sizes

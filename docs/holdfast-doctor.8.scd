@@ -31,16 +31,15 @@ and sends the commands of Hyper-V and KVM clusters:
 connections and resets the LUN, so other hosts would be unable to write during the test. It
 refuses to test a LUN on which other hosts are registered; see *--foreign-ok*.
 
-The result of each check is *PASS*, *WARN*, *FAIL* or *SKIP*, and the report explains what a problem
-means for a cluster. A command that times out fails its check; after four timeouts the remaining
-checks are skipped.
+The result of each check is *PASS*, *WARN*, *FAIL* or *SKIP*, with what it means for a cluster.
+After four timeouts the remaining checks are skipped. Power failures and network faults are not
+tested.
 
 The last check, *cleanup*, also runs after Ctrl-C. It removes the program's registrations and
-reservations, and restores the blocks that were overwritten. Cleanup may be incomplete if the
-program is killed with SIGKILL, or if the target or one of the paths does not respond. If the
-blocks cannot be restored, *cleanup* saves their original content to a file in *TMPDIR* or
-/var/tmp, and prints its name. The next run reports leftover registrations; their keys begin
-with 484644 ("HFD" in ASCII).
+reservations, and restores the blocks that were overwritten. It may be incomplete after SIGKILL, or
+if a path does not respond. If the blocks cannot be restored, *cleanup* saves their original content
+to a file in *TMPDIR* or /var/tmp, and prints its name. The next run reports leftover registrations;
+their keys begin with 484644 ("HFD" in ASCII).
 
 # A LUN OF THIS SERVER
 
@@ -80,7 +79,7 @@ designator, so its checks are skipped if another LUN of the target has the same 
 *-F*, *--foreign-ok*
 	Continue even if other hosts are registered, but run only the checks that cannot disturb
 	them: the information that the LUN reports about itself, read latency, and the program's
-	own registrations. All other checks are skipped.
+	own registrations.
 
 *--blank-only*
 	Run only the checks that read if hosts are registered, or the first or last MiB has data.
@@ -159,10 +158,6 @@ The password *-* is read from a line of standard input.
 	- *clause* (the standard or program that sets the requirement), *asks* (the requirement)
 	  and *meaning* (the consequence of a failure for a cluster);
 	- *exchange*: the commands, each with *node*, *sent*, *answer* and *ms*.
-
-# LIMITS
-
-The program tests neither power failures nor network faults, and a restart only with *--restart*.
 
 # EXAMPLES
 

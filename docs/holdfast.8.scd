@@ -35,8 +35,6 @@ the left ("..mple:cluster1"). *--wide* shows everything. Output to a pipe or fil
 truncated, and keeps the same columns in every version, so that scripts can rely on it. Columns
 marked (+) below appear only on a terminal or with *--wide*.
 
-Queries do not slow down I/O. The values in one result can be a few milliseconds apart.
-
 # COMMANDS
 
 ## Setup and help
@@ -163,6 +161,34 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 		Erase a disk that has a signature, or other data at one of 17 sampled places, and
 		replace the configuration of a stopped cluster. A disk in use is never erased.
 
+*recover* [_SOURCE_...] [_OLD_=_NEW_...] [*--dry-run*] [*--plan* _ID_] [*--hosts-restarted*] [*--force*]
+	Rebuilds a server without a configuration from surviving disks, a copied state_dir or backup
+	destinations, and starts it (_docs/recovery.md_). Only a plan that was shown applies: a terminal
+	asks, and others need the _ID_ of a dry run with the same arguments. Before that it connects only
+	to each _SOURCE_, with the SSH files in _holdfast.yaml.recovery/backup-ssh_. Secret files and
+	certificates are put beside the configuration. Without systemd, or with *--config* _FILE_, it
+	starts *holdfastd* itself.
+
+	_OLD_ is a path or its beginning, a destination, or an address or network of a portal. For a LUN's
+	name, _NEW_ is a path, *keep*, *overwrite* (a device), *empty* (a witness) or
+	*newest* (version, without a common
+	instant). *--server* _NAME_ and *--generation* _N_ choose a copy, and *--user* _USER_ the daemon's
+	user. *--with-wwid* keeps the WWID of an empty witness. *--rehearsal --into* _DIRECTORY_ only
+	restores the backups. *--force* accepts all doubts that the plan lists, such as a missing mount.
+
+	With *--json* the result is the plan, also with an error: *id*, *complete*, *copy*, *copies*,
+	*hosts_wait*; *luns* (*name*, *fate*, *path*, *size*, *keeps_wwid*, *keeps_reservations*; of a
+	backup *source*, *version* and *time* in seconds; afterwards *state* and *error*); *settings*
+	(*kind*, *key*, *value*); *owners* (*path*, *scope*); and the lists of texts *hosts*, *preempted*,
+	*new_secrets*, *files*, *udev_rules*, *notes*, *forced* and *obstacles*. *findings* repeats the
+	last three for other front ends: *level* (*note*, *doubt*, *obstacle*), *text*, and *offers*, each
+	_OLD_ as *from* (null for a source) and _NEW_ as *to* (empty: any). A plan without *id* is partial;
+	its *ssh_key* is the line that a destination lacks.
+
+	Without _SOURCE_, a server that is not set up lists the *copies* up to 3 levels below its mount
+	points (5000 directories per level). Others show the *plan* of a recovery that is unfinished or at
+	most 30 days old, with *running*.
+
 *help* [_COMMAND_]
 	Shows the arguments, keys, options and an example of a command, or lists a group such as
 	*lun*, or *all* commands.
@@ -237,9 +263,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	in flight. Unused LUNs are omitted. With *--once* or *--json*, or without a terminal, *top*
 	measures for one second and exits.
 
-	Latency has the resolution of one event loop iteration: a command that completes within one
-	iteration shows as "<10us". Write latency includes the transfer of the data. Latency
-	excludes delays caused by QoS (see *RATE LIMITS* in *holdfast.yaml*(5)).
+	A command that completes within one iteration of the event loop shows as "<10us". Latency
+	includes the transfer of written data, but no delay by rate limits.
 
 *session list*
 	Lists the sessions. Discovery sessions have no target.
@@ -276,6 +301,11 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	has not returned to a target, or (critical) reaches only standby gateways. *host_key*: for 60 s,
 	only some of its paths are registered under a reservation of type 5 to 8.
 
+*host admit* _HOST_ [*--force*] | *--all*
+	After *recover*, lets in a host, a group or an IQN. First shut the host down, or unmount its
+	disks and log it out. A fenced or blocked host must be named. For 30 days, a host that uses a
+	target without ever having scanned it is blocked; *--force* omits this check.
+
 *host forget-paths* _HOST_
 	Forgets the host's refusals and the paths that are down, as after a network card was removed.
 	Gateways that are off, or that do not share their configuration, need their own call.
@@ -298,10 +328,10 @@ These commands show the configuration that is in force, without secrets. CHAP is
 
 ## LUNs
 
-*lun list* [_LUN_]
+*lun list* [_LUN_] [*--brief*]
 	Lists LUNs with their settings, state (see *STATES*), load and reservation. Counters run from
 	the daemon's start. HOME is the reactor that applies the LUN's reservation and mode page
-	changes, and LEFT (+) the free space under a thin LUN.
+	changes, and LEFT (+) the free space under a thin LUN. *--brief* lists only names, sizes and states.
 
 	The reservation type is WE (write exclusive) or EA (exclusive access), with the suffix -RO
 	(registrants only) or -AR (all registrants), or RESERVE6 for a reservation made with
@@ -317,14 +347,14 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	Cached writes may be lost, and the error is not reported again. Therefore repair the backing
 	store first, and stop the machines that use the LUN or check their data. The command drops the
 	cached data, and fails while the backing store is still too small, or a file or device cannot be
-	flushed. It has no effect on a LUN that is ready.
+	flushed.
 
 *lun adopt* _LUN_
 	Serves a LUN although its saved reservations are missing or do not match its backing store
 	(states *lost_state* and *strange_state*). The LUN gets the reservations that are now in
 	*state_dir*, if there are any. Fenced hosts can then write again, so use this command only
-	if no host has to remain fenced, or if all hosts are stopped. For other ways to recover, see
-	*RESERVATION STATE* in *holdfastd*(8).
+	if no host has to remain fenced, or if all hosts are stopped. See *RESERVATION STATE* in
+	*holdfastd*(8).
 
 	In the state *wrong_disk*, it binds the LUN to the device to which its path leads now. Hosts
 	take that for their disk and write to it, so it must have the LUN's data.
@@ -358,8 +388,8 @@ shows their progress on standard error. If you interrupt it, the job continues.
 	Lists the snapshots with their instant (UTC), state (*creating*, *complete* or *bookmark*),
 	method, space and path. Shared blocks count for each snapshot, so use *df* for the total.
 
-	Do not write to a snapshot's file, and mount it only read-only. *snapshot send*, *rollback*
-	and a writable *clone* refuse a file whose modification time has changed.
+	Do not write to a snapshot's file: *snapshot send*, *rollback* and a writable *clone* refuse a
+	file whose modification time has changed.
 
 *snapshot delete* _LUN_@_NAME_
 	Deletes a snapshot or bookmark. It is refused while the snapshot is being read, or served
@@ -374,8 +404,8 @@ shows their progress on standard error. If you interrupt it, the job continues.
 	*--no-snapshot*. If a rollback does not end, for example after a crash, the LUN is not
 	served until you repeat the command.
 
-	While the rollback runs, this daemon refuses *lun online*, *lun remove* and any other change
-	that would interrupt it, even with *--force*. Stopping the daemon interrupts it.
+	While the rollback runs, the daemon refuses any change that would interrupt it, even with
+	*--force*. Stopping the daemon interrupts it.
 
 *snapshot clone* [*--target* _TARGET_[/_NUMBER_]] [*--readonly*] _LUN_@_NAME_ _NEW_ [_KEY_=_VALUE_]...
 	Makes a file or RBD image with the data of the snapshot, and adds it as the LUN _NEW_ (see
@@ -383,8 +413,8 @@ shows their progress on standard error. If you interrupt it, the job continues.
 	the block sizes of _LUN_, and the key *origin*. Other keys are given as for *lun add*, except
 	those that describe the backing store. The default target is that of _LUN_.
 
-	The LUN is added first, and is offline until its data is complete. If the copy fails, the LUN
-	is removed. After an interruption or a crash, repeat the command, or use *lun delete*.
+	The LUN is offline until its data is complete, and is removed if the copy fails. After an
+	interruption or a crash, repeat the command, or use *lun delete*.
 
 	*--readonly* adds a read-only LUN. If the snapshot has a path, that is served without a
 	copy.
@@ -396,16 +426,16 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 
 *backup add* _NAME_ _KEY_=_VALUE_..., *backup set* _BACKUP_ _KEY_=_VALUE_..., *backup remove* _BACKUP_
 	Change the section *backups* of the configuration. A new destination must be writable, unless
-	*--force* is given. Removing a job keeps its versions.
+	*--force* is given. A new job gets *secrets=on* by default. Removing a job keeps its versions.
 
 *backup run* [*--force*] [*--no-wait*] _BACKUP_
 	Runs a job now, after any other run of its LUNs. *--no-wait* exits after the instant.
 	Otherwise the exit status is 1 if a LUN was skipped.
-	*--force* also backs up a disk that does not descend from the versions at the destination.
+	*--force* also backs up a disk that is refused as empty or as that of another server.
 
 *backup list* [_BACKUP_ [_LUN_]]
-	Lists the jobs, or the versions. A version is *ok*, *damaged*, or *held*: of an earlier disk,
-	and never deleted automatically. DATA is what is not zeroes, and STORED the size of its file.
+	Lists the jobs, or the versions. A version is *ok*, *damaged*, or *held*: exempt from
+	retention. DATA is what is not zeroes, and STORED the size of its file.
 
 *backup verify* _BACKUP_ [_LUN_[@_VERSION_]]
 	Reads all blocks on the destination, and exits with 1 if a version is damaged.
@@ -432,8 +462,6 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 
 ## Jobs
 
-Other commands do not wait for a job.
-
 *job list*
 	Lists the running snapshot and backup jobs, also scheduled ones, and deletions of LUNs.
 
@@ -445,9 +473,8 @@ Other commands do not wait for a job.
 ## Sending and receiving snapshots
 
 A stream has the data of a snapshot (a full stream), or the 64 KiB blocks that have changed since an
-older one (an increment). Holes and zeroes take almost no room in it. Its format is Ceph's "rbd diff
-v1" with a checksum after its end, so *rbd import-diff* reads it too, but does not verify it. It is
-neither compressed nor encrypted.
+older one (an increment). The format is Ceph's "rbd diff v1" with a checksum after its end, so *rbd
+import-diff* reads it too, but does not verify it. It is neither compressed nor encrypted.
 
 A stream names a snapshot by its *label*: the name, a hash of the LUN's identity and the snapshot's
 *id*, such as nightly-5c1e07aa-8f3b2d90c4e6a711. An increment is therefore never applied to another
@@ -472,23 +499,22 @@ snapshot of the same name.
 	checks it against the copy, without changing the copy. _FILE_ may be a symbolic link that
 	belongs to you or to root.
 
-	The whole stream is stored and verified before the copy is touched, so a truncated or damaged
-	stream leaves the copy as it was. An increment needs free space for twice its data. A full
-	stream is stored beside the old copy; if space is short and *--force* is not given, only its
-	differences are. A stream is refused if it would leave less than 1 % of the file system or
-	1 GiB free, whichever is less. Streams of *rbd export-diff* are accepted, but have no checksum.
+	A truncated or damaged stream leaves the copy as it was. An increment needs free space for twice
+	its data. A full stream is stored beside the old copy; if space is short and *--force* is not
+	given, only its differences are. A stream is refused if it would leave less than 1 % of the file
+	system or 1 GiB free, whichever is less. Streams of *rbd export-diff* are accepted, but have no
+	checksum.
 
 	An increment is applied only to a copy that equals its base, has no hard links, and has the
-	size and modification time that the last receive gave it. Receiving the last increment again
-	succeeds and changes nothing. A full stream needs *--force* to replace a file that is not a
-	copy, has been changed, or is not known to be of the same LUN. A snapshot's file, one that a
-	daemon serves, and one into which another receive runs are always refused.
+	size and modification time that the last receive gave it. Repeating the last increment is
+	harmless. A full stream needs *--force* to replace a file that is not a copy, has been changed,
+	or is not known to be of the same LUN. A snapshot's file, one that a daemon serves, and one into
+	which another receive runs are always refused.
 
 	A full stream also needs *--force* if its disk is smaller than the copy or has zeroes in
 	place of more than a quarter of the data, as a new or partly restored disk does; or if its
-	snapshot is older than the copy's. The order of snapshots in Ceph, or of two that version
-	0.3.0 took, is not known, and a rebuilt disk that is full of new data looks like a rewritten
-	one. A backup job keeps its old versions in these cases.
+	snapshot is older than the copy's. The order of snapshots in Ceph or of version 0.3.0 is not
+	known.
 
 	While an increment is applied, the copy is named _FILE_.holdfast-applying, so that nobody uses
 	it half changed. After a crash, the next *snapshot receive* or *snapshot base* completes it
@@ -509,19 +535,9 @@ snapshot of the same name.
 	Shows the last _N_ reservation changes of each LUN (default 100), including RESERVE and
 	RELEASE commands: who made them, and which registrations were added (+), removed (-) or given
 	a new key (~). Times are in UTC. At least 10,000 changes of each LUN are kept across restarts.
-	A start of the daemon can add these events:
-
-	*power on*
-		The server was rebooted, and the LUN has *pr_retain: standard*.
-
-	*found at start*
-		The reservations differ from the last record: the daemon was killed before it recorded
-		the last changes, or the file with the reservations was replaced.
-
-	*damaged*
-		The saved reservations could not be read; see *STATES*.
-
-	If the file system is full, records are lost, and the history shows how many.
+	The daemon's start can add *power on* (a reboot with *pr_retain: standard*), *damaged* (see
+	*STATES*), and *found at start*: the last changes were not recorded before a crash, or the file
+	with the reservations was replaced. Records lost on a full file system are counted.
 
 *pr export* _LUN_
 	Prints the reservations of a LUN as a JSON document, for backup or editing.
@@ -531,41 +547,26 @@ snapshot of the same name.
 	standard input. When the command returns, they are stored and in effect, and no write from a
 	removed host is in flight. PRGENERATION becomes the larger of the current value and the
 	document's, plus one.
-
-	Affected initiators get a unit attention:
-
-	- REGISTRATIONS PREEMPTED if they lose their registration;
-	- RESERVATIONS PREEMPTED if they lose only the reservation;
-	- RESERVATIONS RELEASED if a reservation that they shared ends or changes its type.
+	Affected initiators get a unit attention.
 
 *pr prune* *--force* | *--dry-run* [*--older-than* _DURATION_] [*--holder*] _LUN_
 	Removes the registrations whose I_T nexus is not logged in. Such an initiator gets a unit
 	attention when it returns. *--dry-run* lists them, with one of these reasons for each that
 	would be kept:
 
-	*holder*
-		The registrant holds the reservation; with an all registrants type, every registrant
-		does. *--holder* removes holders too. Removing the last holder ends the reservation.
-
-	*recent*
-		The nexus was logged in within _DURATION_: a number and a unit (s, m, h, d or w), such
-		as 30d.
-
-	*unknown*
-		*--older-than* was given, and no login of the nexus is on record.
-
-	*gateway*
-		The nexus uses another gateway, and only that gateway knows whether it is logged in.
-		Move the LUN to that gateway and prune there.
+	- *holder*: it holds the reservation, as all do with an all registrants type. *--holder* removes
+	  holders too, and with the last one the reservation.
+	- *recent*: it was logged in within _DURATION_ (s, m, h, d or w), such as 30d.
+	- *unknown*: *--older-than* was given, and no login is on record.
+	- *gateway*: it uses another gateway. Move the LUN there to prune it.
 
 	If the journal of logins has a gap, the latest possible time is assumed. An initiator that
 	logs in just as its registration is being removed still loses it.
 
 *pr clear* *--force* _LUN_
-	Removes all registrations and the reservation of a LUN, like the CLEAR service action. Each
-	registrant gets a unit attention, and the log records the command with the user ID.
-	Afterwards every host can write, including fenced hosts. Use it only if the reservation
-	holder is permanently gone and no other host is registered.
+	Removes all registrations and the reservation of a LUN, like the CLEAR service action.
+	Afterwards every host can write, including fenced hosts. Use it only if the reservation holder
+	is permanently gone and no other host is registered.
 
 ## Witness LUNs
 
@@ -581,14 +582,7 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	The software (Windows, fence_scsi, fence_mpath, sbd, sanlock or o2cb) is detected from its
 	access pattern, without reading the data, and is for information only.
 
-	The hosts that *holdfast doctor* simulates are listed only while they have a session or a
-	key. Their commands appear in *witness log* and *pr history*, but count elsewhere only if they
-	affect a real host.
-
-	These warnings also appear in *status* and in the log (event=witness_warning):
-
-	*failed* and the other *STATES*
-		The LUN needs attention.
+	The *STATES* and these warnings also appear in *status* and the log (event=witness_warning):
 
 	*one_registrant*
 		Only one host is registered, but there used to be more.
@@ -675,26 +669,21 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 	also refuses one that failed the takeover check for one of them, or at which a host that is
 	connected to the owner has no session. If the destination cannot
 	open a LUN, another gateway serves it again.
-
-	The command waits up to 15 s for the move to complete, or up to 45 s if Ceph stalls. If the
-	wait times out, the move continues in the background.
+	After 15 s, or 45 s if Ceph stalls, the command ends and the move continues.
 
 *cluster maintenance* [*--force*] *on* | *off*
 	*on* moves all LUNs from this gateway to the others. Maintenance mode lasts until you turn
 	it *off* or restart the daemon. The command is refused if there is a LUN that no other
-	gateway can serve. Without *--force*, it is also refused if a LUN would move to a gateway
-	that failed the takeover check for it, or a connected host would lose a LUN.
+	gateway can serve. It needs *--force* where *cluster move* would.
 
 *cluster forget* _GATEWAY_ | _LUN_
 	With _GATEWAY_, removes a gateway that is stopped or dead, so that its portals are no
-	longer reported to hosts. Power a dead one off first, because its entry in the Ceph blocklist
-	can expire afterwards.
+	longer reported to hosts. Power a dead one off first (_docs/gateways.md_).
 
 	With _LUN_, removes the cluster's record of a LUN that you have removed from the
-	separate file of every gateway. If you add the LUN again, it gets the identity that is
-	recorded in its image (the mark; see *RESERVATION STATE* in *holdfastd*(8)). Give the LUN's
-	name, not its number. If a gateway or a LUN of another target has the same name, as after
-	renaming a target, write _TARGET_/_NAME_.
+	separate file of every gateway. Its image keeps its identity. Give the LUN's name, not its
+	number. If a gateway or a LUN of another target has the same name, as after renaming a target,
+	write _TARGET_/_NAME_.
 
 *cluster redefine* _LUN_
 	Allows a LUN to use a different image, or different values for the keys that must match on
@@ -784,9 +773,8 @@ print their steps, take *--dry-run*, wait up to 5 minutes for a step, and can be
 	a configuration. Run it on the server that has the backing stores. Notes on differences go to
 	standard error. _docs/moving.md_ describes the migration.
 
-	The output may contain CHAP secrets, so save it in a file with mode 0600. Secrets never
-	appear on standard error. If Holdfast does not accept the discovery secret, the command
-	substitutes a random one, and discovery fails until you replace it.
+	The output may contain CHAP secrets, so save it in a file with mode 0600. An invalid discovery
+	secret becomes a random one, so discovery fails until you replace it.
 
 	The input can have 4096 targets, and 7 levels of tgt blocks or 2048 of JSON.
 
@@ -795,12 +783,11 @@ print their steps, take *--dry-run*, wait up to 5 minutes for a step, and can be
 
 # COMMANDS THAT CHANGE THE CONFIGURATION
 
-These commands edit the configuration file and make the daemon apply it without a restart.
+These commands edit the configuration file and apply it.
 
-On gateways they change the shared configuration. Each live gateway checks the change against its own
-sessions, and the command ends when all have applied it. A dead gateway delays it by 2 s, and
-catches up before it serves again. While Ceph is down, nothing can be changed. For gateways with
-separate files, see _docs/gateways.md_.
+On gateways they change the shared configuration, once each live gateway has checked it, and end
+when all have applied it. A dead gateway delays a change by 2 s, and catches up before it serves
+again. While Ceph is down, nothing can be changed.
 
 An edit preserves comments, order and quoting, and is validated before it replaces the file. It is
 refused while the file has changes that have not been applied.
@@ -814,10 +801,17 @@ such key on standard input, in their order. A terminal asks for them without ech
 Windows cannot use a CHAP secret of more than 16 bytes, or a LUN number above 254. These commands
 warn of both, as does *holdfastd --check* for initiators whose name contains "com.microsoft".
 
+*storage list*
+	Lists this server's file systems and block devices for new disks, the best first, also before
+	*init*. Two servers list no devices, and gateways nothing. The JSON has *data_dir* (null on a
+	gateway), *warnings* and *stores*, each with *kind* (*filesystem* or *device*), *name*, *path*,
+	*type*, *size*, *free*, *system* (on the system disk), *notes* and *obstacle* (null if available).
+
 *lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...
 	Adds a LUN. The keys are those of *LUNS* in *holdfast.yaml*(5). With *size* and no backing
 	store, it gets _NAME_.img in *data_dir*; on gateways, the image _CLUSTER_-_NAME_ in the pool of
-	the target's first image.
+	the target's first image. *path=*_DIRECTORY_*/* replaces *data_dir*; a directory from *storage
+	list* is created. Like *init* and *lun resize*, it warns of the system disk and of too little space.
 
 	_NUMBER_ defaults to one more than the highest LUN number ever used in the target, including
 	the numbers mapped for individual hosts. Once 4095 has been used, the default is a number
@@ -841,8 +835,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	warns if this host needs no CHAP while others do, as does *initiator allow*.
 
 *lun unmap* _LUN_ _HOST_
-	Hides a LUN from a host or group. It needs *--force* if the host is logged in, or has a
-	registration. Remove the disk on the host first.
+	Hides a LUN from a host or group. Remove the disk on the host first.
 
 	If *lun map* or *lun unmap* changes something for a host that saw all LUNs, or those of its
 	group, the host gets a list of its own. It then sees a new LUN only after *lun map*. A
@@ -860,7 +853,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 *lun offline* _LUN_, *lun online* _LUN_
 	*lun offline* closes the backing store, so that you can move or repair it. Hosts get NOT
 	READY, and reservations are kept. *lun online* returns the LUN to service. Both act on all
-	gateways; to free one gateway, use *cluster move*.
+	gateways with a shared configuration; to free one gateway, use *cluster move*.
 
 	A LUN is *in use* while a host keeps writing, or its reservation holder keeps sending
 	reservation commands, even READ KEYS. Then *lun offline* needs *--force*, and *lun delete*,
@@ -876,23 +869,19 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	refuses the second one and leaves it offline.
 
 *lun remove* *--force* _LUN_
-	Removes a LUN, but keeps its backing store. One that hosts have accessed or reserved must go
-	offline first. If you add the same file again under the same LUN name, it regains its
-	identity and its reservations. Any other file under that name is a new disk.
-
-	Its snapshots stay, too, but are no longer listed or deleted by the schedule.
+	Removes a LUN, but keeps its backing store and snapshots. One that hosts have accessed or
+	reserved must go offline first. If you add the same file again under the same LUN name, it
+	regains its identity and its reservations. Any other file under that name is a new disk.
 
 *lun delete* _LUN_
 	Removes a LUN, also from the lists of its target's *hosts*, and destroys its file or RBD
 	image, its snapshots, its saved state and its identity. A later LUN of that name is an empty
 	disk with another NAA id. The command asks for the LUN's name; *--force* skips the question,
-	and is required without a terminal. On a gateway it destroys the image for all.
+	and is required without a terminal.
 
-	Hosts may be logged in and may have used the LUN, so remove their devices first. Even with
-	*--force*, the command refuses a LUN that is in use, reserved, or has I/O or a snapshot job in
-	progress. It also refuses while a snapshot is served as a
-	LUN, was made by *snapshots.create*, or has a clone in Ceph. Clones of a file are
-	independent, and stay.
+	Remove the hosts' devices first. Even with *--force*, the command refuses a LUN that is in use,
+	reserved, or has I/O or a snapshot job in progress. It also refuses while a snapshot is served
+	as a LUN, was made by *snapshots.create*, or has a clone in Ceph. Clones of a file stay.
 
 	A file is not deleted if another LUN needs it, under any name or as a backing file, if it
 	has another LUN's mark, or if another process has locked it. The image of an offline LUN is
@@ -900,11 +889,9 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	that are no LUNs.
 
 	It deletes only data that Holdfast created through *lun add*, a reload or *snapshot clone*.
-	Holdfast records that in the file's extended attribute user.holdfast.created, or in the
-	image's metadata key holdfast_created. A LUN's file that was moved with its attributes still
-	counts. A copy that became another LUN, a file without extended attributes, and a disk that
-	version 0.2.0 or a gateway of 0.3.0 created do not: use *lun remove*, and delete the data
-	yourself.
+	The proof is the extended attribute user.holdfast.created, which must move with the file, or the
+	image's metadata key holdfast_created. For other disks, and for a copy that became another LUN,
+	use *lun remove* and delete the data yourself.
 
 	After a crash the LUN is either intact or gone from the configuration. The next *lun delete* or
 	*lun add* of that name, or the next start, then deletes the rest. After 20 s of deleting, the
@@ -960,7 +947,8 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *portal set* _PORTAL_ _KEY_=[_VALUE_]..., *portal remove* _PORTAL_
 	Change or remove a portal. They need *--force* if a host would lose a session, or if *listen*
-	leaves the portal's *networks*.
+	leaves the portal's *networks*. A gateway whose portal groups change reopens its LUNs; hosts get
+	BUSY meanwhile, and retry.
 
 *config show*, *config set* _KEY_=[_VALUE_]...
 	Show and change all other keys, such as metrics.enabled=on, and name those that await *upgrade*
@@ -979,8 +967,8 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *initiator deny* _TARGET_ _INITIATOR_ | _HOST_
 	Removes an entry from the target's ACL, and closes the host's sessions. Once the command has
-	succeeded, no write from that host can reach the backing store. It needs *--force* only if
-	the host has a registration or a reservation.
+	succeeded, no write from that host can reach the backing store. It needs *--force* only for a
+	registration or reservation.
 
 	The command is refused if a pattern, a group or another entry would still admit the host.
 	The last entry cannot be removed, because a target without an ACL admits any host.
@@ -1012,9 +1000,8 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	*--dry-run* also lists changes that need *--force*. The exit status is 1 if a disk has failed
 	to grow. If nothing has changed, it tries at once to open the LUNs that are not served.
 
-	When a reload or *cluster move* closes a LUN, new reads and writes are held until the running
-	ones have ended, for at most 3 s. Then they get BUSY, and hosts retry them.
-	Only writes that the backing store has not completed after 3 s get TASK ABORTED.
+	When a reload or *cluster move* closes a LUN, new commands wait for at most 3 s and then get
+	BUSY, so hosts retry them. Writes that still hang then get TASK ABORTED.
 
 *upgrade*
 	Replaces the running daemon by the installed program and applies the configuration file,
@@ -1030,46 +1017,30 @@ reconnects. It would write through such a device to whichever disk gets the numb
 counts as different if its UUID, *naa*, *serial*, *t10_id* or *block_size* differs, or if its
 backing store changes while the LUN is open.
 
-A change is refused, needs *--force*, or is applied and listed in the output. A LUN is closed if the
-daemon does not have its backing store open, for example while the LUN is offline.
+Commands list these effects. A LUN is closed if the daemon does not have its backing store open, as
+while it is offline. A change is *refused* if:
 
-[[ *Change*
-:[ *Result*
-|  A LUN number that a host has used maps to a different disk, and the host is logged in
-:  refused
-|  The same, but the host disconnected without a logout
-:  *--force*
-|  The same, but the host has logged out, and has not logged in again
-:  listed
-|  An online LUN that hosts have accessed or reserved is removed, renumbered or replaced
-:  refused: take it offline first
-|  The same, but the LUN is neither accessed nor reserved
-:  *--force*
-|  A logged-in host loses a LUN, or loses a session and cannot log in again
-:  *--force*
-|  A host can no longer reach its registration or reservation, or a RESERVE(6) reservation ends
-:  *--force*
-|  A host gets to see a clone together with its origin, or two clones of one origin
-:  *--force*
-|  The reservation holder becomes read-only
-:  *--force*
-|  A closed LUN that hosts have seen is pointed to another backing store that lacks the LUN's mark, such as a copy made with *dd*
-:  *--force*
-|  Closing a LUN would lose its data, which is in memory or in a deleted or replaced file
-:  *--force*
-|  An open LUN could not be reopened with its new keys. Take it offline first
-:  refused
-|  The same, but it gets another backing store, *backing_dir* or UUID, another gateway serves it, or the check does not end
-:  *--force*
-|  *snapshots.dir* is changed to a directory that the daemon cannot write to
-:  *--force*
-|  A LUN would shrink, would grow while offline, or its backing store cannot have the new size
-:  refused
-|  A LUN is added, goes offline, or becomes read-only or writable; CHAP settings change
-:  listed
+- a LUN number that a logged-in host has used would map to a different disk;
+- it removes, renumbers or replaces an online LUN that hosts have accessed or reserved;
+- an open LUN could not be reopened with its new keys;
+- a LUN would shrink, would grow while offline, or its backing store cannot have the new size.
 
-Backing stores get the checks of *holdfastd --check* before any of them is closed, so hosts notice
-nothing of a change that is refused. For the mark, see *RESERVATION STATE* in *holdfastd*(8).
+It needs *--force* if:
+
+- a LUN number would map to a different disk for a host that used it and left without a logout;
+- it removes, renumbers or replaces any other online LUN;
+- a logged-in host loses a LUN, or loses a session and cannot log in again;
+- a host can no longer reach its registration or reservation, a RESERVE(6) reservation ends, or the
+  holder becomes read-only;
+- a host gets to see a clone together with its origin, or two clones of one origin;
+- a closed LUN that hosts have seen gets a backing store without its mark, such as a *dd* copy;
+- closing a LUN would lose its data, which is in memory or in a deleted or replaced file;
+- a LUN that could not be reopened gets another backing store, *backing_dir* or UUID, another
+  gateway serves it, or the check does not end;
+- the daemon cannot write to a new *snapshots.dir*.
+
+Hosts notice nothing of a change that is refused. For the mark, see *RESERVATION STATE* in
+*holdfastd*(8).
 
 The rule for clones follows the key *origin*. It covers all initiators that the ACLs admit, even if
 they have never logged in, and ignores *networks* and CHAP. Offline LUNs do not count, so a clone
@@ -1094,7 +1065,7 @@ These checks have limits:
 - A restart applies the file without these checks, so *status* warns while it differs from the
   configuration in force. The log then warns when a host finds a different disk at a LUN number
   (event=lun_other_disk). For a failover, see *TWO SERVERS* in *holdfastd*(8).
-- Of a gateway that is off, only the LUN numbers of its hosts are checked, and not if it ran 0.4.0.
+- Of a gateway that is off, only the LUN numbers of its hosts are checked.
 
 # STATES
 
@@ -1114,7 +1085,8 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 	*lun adopt*.
 
 *offline*
-	The administrator took the LUN offline on this server. See *lun online*.
+	The administrator took the LUN offline (see *lun offline*), or a clone, restore or recovery is
+	incomplete.
 
 *damaged* (lun\_failed)
 	The saved reservations cannot be read. Restore the file that the log names, or move it away
@@ -1213,9 +1185,8 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 	see a write-protected disk.
 
 *nearly_full* (lun\_space)
-	The thin LUNs could need more space than their file system has left. Hosts
-	get the unit attention THIN PROVISIONING SOFT THRESHOLD REACHED (38/07) when free space
-	falls below 20 %, again below 10 %, and again below 5 %.
+	The thin LUNs could need more space than their file system has left. Hosts get a unit attention
+	(38/07) below 20, 10 and 5 % of free space.
 
 *slow*
 	In the last minute, more than 1 % of commands took longer than a second.
@@ -1276,6 +1247,10 @@ With *--json=lines*, each object is one line, and these can come before or after
 
 *done* and *total* are bytes, or 0 if unknown. *job* is null, or the number for *job cancel*. The work
 continues if the reader closes the pipe.
+
+*HOLDFAST_HINTS=0* in the environment is for a front end without a command line. Messages in the JSON
+then omit clauses that suggest a command or an option, and *full_advice* has the whole *advice*.
+Warnings in a *note* move to *warnings*.
 
 If standard input is a terminal, commands ask for secrets and confirmations on standard error;
 *init* and *doctor* ask nothing.
@@ -1341,7 +1316,7 @@ Nagios, unless *--json=lines* is given.
 *5*
 	*upgrade* is not possible without a restart.
 
-*status --check* has its own exit statuses; see *status* under *COMMANDS*.
+*status --check* has its own exit statuses.
 
 # EXAMPLES
 

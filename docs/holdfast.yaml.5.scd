@@ -6,13 +6,9 @@ holdfast.yaml - configuration of the Holdfast iSCSI target
 
 # DESCRIPTION
 
-*holdfastd*(8) reads this file at startup. The file is a YAML mapping of the keys below,
-encoded in UTF-8 or in UTF-16 as written by Windows, and at most 1 MiB long. That size limits
-the total number of targets, LUNs and hosts, whatever the ranges of the lists below allow. Anchors,
-aliases, tags and multiple documents are not allowed.
-
-The daemon does not start if the file has an unknown key, an invalid value, or a duplicate key or
-name.
+The file is a YAML mapping, encoded in UTF-8 or in UTF-16 as written by Windows, and at most 1 MiB
+long. That limits the total number of targets, LUNs and hosts. Anchors, aliases, tags and multiple
+documents are not allowed, nor are unknown or duplicate keys, or duplicate names.
 
 To apply a change, run *holdfast reload*. These keys are exceptions:
 
@@ -36,8 +32,7 @@ _SIZE_
 
 _TEXT_, _PATH_
 	A string, optionally in straight quotes. Curly quotes, no-break spaces and typographic
-	dashes, often pasted from word processors and web pages, are errors unless they are
-	inside straight quotes.
+	dashes are errors unless they are inside straight quotes.
 
 _WORD_
 	One of the words listed for the key.
@@ -45,11 +40,8 @@ _WORD_
 _NAME_
 	1 to 64 letters, digits, '.', '\_' or '-', starting with a letter or digit.
 
-The base directory of a relative path depends on the key:
-
-- *state_dir*, *data_dir* and *control*: the daemon's working directory;
-- the paths of LUNs: *data_dir*;
-- secret files: the directory of this file.
+Relative paths of LUNs start at *data_dir*, those of secret files at this file's directory, and
+*state_dir*, *data_dir* and *control* at the daemon's working directory.
 
 # THE FILE
 
@@ -74,9 +66,8 @@ The base directory of a relative path depends on the key:
 	evenly over them at login. Default: 0.
 
 *workers:* _NUMBER_
-	The size of the shared thread pool for blocking file I/O, 0 to 256. 0 means 64. Each
-	file with blocking I/O also has one dedicated thread, so a hung file does not delay
-	the others. Default: 0.
+	The size of the shared thread pool for blocking file I/O, 0 to 256. 0 means 64. A hung file does
+	not delay the others. Default: 0.
 
 *driver:* _WORD_
 	Whether reads of buffered files use io_uring: auto (if the kernel allows it), io_uring,
@@ -101,8 +92,7 @@ The base directory of a relative path depends on the key:
 
 *pr_retain:* _WORD_
 	Whether registrations and persistent reservations made without APTPL survive a reboot
-	of the server. With always, they are kept, so a restart, upgrade or failover does not
-	change any host's access. With standard, they survive a restart of the daemon but are
+	of the server. With always, they do. With standard, they survive a restart of the daemon but are
 	removed after a reboot, as SPC-4 requires after a power loss. Default: always.
 
 *import_incomplete:* _SWITCH_
@@ -183,10 +173,8 @@ The base directory of a relative path depends on the key:
 	Default: 30.
 
 *logins:* _NUMBER_
-	The maximum number of connections in the login phase, 1 to 65535. At the limit, a new
-	connection replaces one that has been silent for two seconds, or one whose source
-	address has more pending logins than that of the new connection. If there is no such
-	connection, the new one is closed. Default: 256.
+	The maximum number of connections in the login phase, 1 to 65535. At the limit, a new one
+	replaces one that is silent or from a busier address, or is closed. Default: 256.
 
 *sessions:* _NUMBER_
 	The maximum number of sessions, 1 to 65535. Further logins are rejected with the status
@@ -206,13 +194,11 @@ The base directory of a relative path depends on the key:
 	of its LUNs' queue depths.
 
 *buffers:* _SIZE_
-	The daemon's total memory for data buffers, 16M to 1T. Three reserves, each one
-	sixteenth of this size, are added: one for logins and reservations, one for witness
-	LUNs, and one for pings and discovery. Default: 1G.
+	The daemon's total memory for data buffers, 16M to 1T. Three sixteenths are added as reserves
+	for logins, reservations, witness LUNs and pings. Default: 1G.
 
-	When a LUN with direct I/O first opens, the daemon also allocates 16M of transparent
-	huge pages for each full 256M of this size, at most 64M. This memory is resident at
-	once, also if huge pages are disabled. A reload does not resize or free it.
+	Direct I/O adds 16M of resident memory for each full 256M, at most 64M. A reload does not resize
+	that.
 
 *nop_interval:* _NUMBER_
 	How long an initiator may neither send nor accept data before the target sends a ping
@@ -226,14 +212,12 @@ The base directory of a relative path depends on the key:
 
 *lane:* _SWITCH_
 	Serve witness LUNs on a dedicated reactor, in addition to *reactors*, so that load on
-	data LUNs does not delay them. This reactor has its own threads for blocking I/O,
-	reserved buffers and sessions, and a higher priority if the daemon has CAP_SYS_NICE.
-	It starts only if there is a witness LUN. Default: on.
+	data LUNs does not delay them. It has its own threads, buffers and sessions, and a higher
+	priority. It starts only if there is a witness LUN. Default: on.
 
 Put witness LUNs in a separate target, because the dedicated reactor serves only targets
-that have no data LUNs. In a mixed target, witness commands have priority only within their
-session, and sessions with little data are serviced more often. FirstBurstLength is then limited
-to 8K, because unsolicited data would delay witness commands.
+that have no data LUNs. In a mixed target, witness commands have priority only within their session,
+and FirstBurstLength is limited to 8K.
 
 # METRICS
 
@@ -246,8 +230,8 @@ to 8K, because unsolicited data would delay witness commands.
 	The server is read-only but has no authentication: anyone who can reach it sees the
 	names of targets, LUNs and initiators. Default: 127.0.0.1:13260.
 
-The server handles 32 connections at a time, and allows 10 s for each request and response. Idle or
-slow clients do not block scrapes. See _/usr/share/doc/holdfast/docs/monitoring.md_.
+The server handles 32 connections at a time, and allows 10 s for each request and response. See
+_/usr/share/doc/holdfast/docs/monitoring.md_.
 
 # NOTIFICATIONS
 
@@ -321,9 +305,8 @@ with other backends, which are local to one gateway.
 
 When a LUN is first served, the cluster records its *pool*, *namespace*, *image*,
 *block_size*, *naa*, *serial* and *t10_id*. A gateway configured with different values does
-not serve the LUN. If *naa*, *serial* or *t10_id* differs, the gateway does not offer a standby
-path either, because hosts would see a different disk. To change a recorded value, see
-*cluster redefine* in *holdfast*(8).
+not serve the LUN. If one of the last three differs, it offers no standby path either. To change a
+recorded value, see *cluster redefine* in *holdfast*(8).
 
 *name:* _NAME_
 	The cluster name, of at most 32 characters. Required.
@@ -356,8 +339,7 @@ path either, because hosts would see a different disk. To change a recorded valu
 *address:* _TEXT_
 	The address that discovery advertises instead of *listen*, for a portal behind NAT or
 	port forwarding, 1 to 63 bytes. Examples: 203.0.113.5:3260, "[2001:db8::5]:3260",
-	san.example.com:3260. The other gateways of a *cluster* advertise this address too.
-	Without it, they cannot advertise a portal that listens on 0.0.0.0 or [::]. Default:
+	san.example.com:3260. Other gateways need it to advertise a portal on 0.0.0.0 or [::]. Default:
 	the listen address.
 
 *networks:* _LIST_
@@ -373,9 +355,8 @@ path either, because hosts would see a different disk. To change a recorded valu
 *congestion:* _TEXT_
 	The TCP congestion control algorithm for data sent through this portal, such as cubic or
 	reno, 1 to 15 bytes. Choose one from */proc/sys/net/ipv4/tcp_allowed_congestion_control*.
-	The others in *tcp_available_congestion_control* need CAP_NET_ADMIN, which the systemd
-	unit does not grant. Algorithms that pace with timers, such as bbr, increase the CPU
-	cost of large reads. Default: the system default.
+	Algorithms that pace with timers, such as bbr, increase the CPU cost of large reads. Default:
+	the system default.
 
 # HOSTS
 
@@ -444,8 +425,8 @@ first host with a matching pattern.
 
 	A target with writable LUNs is open to anyone who can reach the server if it has no
 	*initiators*, *hosts*, *networks* or *auth*, and one of its portals listens on
-	0.0.0.0 or [::] without *networks*. It is served, but *holdfastd --check*, the log and
-	*holdfast status* warn about it. If open access is intended, set *initiators: ["\*"]*.
+	0.0.0.0 or [::] without *networks*. It is served, with a warning. If open access is intended,
+	set *initiators: ["\*"]*.
 
 	A target also counts as open if its only restriction is an *auth* with *optional*, or a
 	broad pattern here or in a host that the target lists. A pattern is broad if it accepts
@@ -482,9 +463,8 @@ An entry for a host overrides the entry for its group.
 *readonly:* _SWITCH_
 	Present the LUNs to this host as write-protected, and reject its writes. The host can
 	register a persistent reservation key, but cannot reserve, release, preempt or change
-	mode pages. Its resets abort only its own commands. Default: off.
-
-	See also *RESERVATION LIMITS* in *holdfastd*(8).
+	mode pages. Its resets abort only its own commands. See *RESERVATION LIMITS* in *holdfastd*(8).
+	Default: off.
 
 *luns:* _LIST_
 	The LUNs visible to this host (LUN masking), 0 to 4096 names or mappings; see
@@ -574,10 +554,10 @@ also have mode 0640 and that user's primary group.
 	The backing file or block device. Required with backend file, and not allowed with
 	other backends.
 
-	If the file does not exist and *size* is set, the daemon creates it, as ._NAME_.creating
-	until it is complete; the next start reuses such a leftover. It does not create directories,
-	or files under /dev. Nor does it recreate the file of a LUN that was served before, because
-	the likely cause is an unmounted file system; the error says how to get an empty disk.
+	If the file does not exist and *size* is set, the daemon creates it (as ._NAME_.creating, until
+	it is complete). It does not create directories, or files under /dev. Nor does it recreate the
+	file of a LUN that was served before, because the likely cause is an unmounted file system; the
+	error says how to get an empty disk.
 
 	Two LUNs must not share storage. This rules out two paths to the same file or device, a
 	file and its loop device, and a disk and one of its partitions.
@@ -631,11 +611,10 @@ also have mode 0640 and that user's primary group.
 	when its image is enlarged in Ceph.
 
 *format:* _WORD_
-	Set this to raw to confirm that the file is a raw disk, whatever its contents.
-	Otherwise *holdfastd --check*, the log and *holdfast status* warn if the file looks like
-	a disk image or archive (VHDX, VHD, qcow2, VMDK, gzip and others), because hosts would
-	see an empty disk and offer to initialise it. The LUN is served either way. Default:
-	raw, with a warning if the file is an image of another format.
+	raw confirms that the file is a raw disk, whatever its contents. Otherwise there is a warning if
+	the file looks like a disk image or archive (VHDX, VHD, qcow2, VMDK, gzip and others), because
+	hosts would see an empty disk and offer to initialise it. Default: raw, with a warning if the
+	file is an image of another format.
 
 *engine:* _WORD_
 	The file I/O engine: auto, io_uring, libaio or workers (threads). auto selects the best
@@ -643,9 +622,8 @@ also have mode 0640 and that user's primary group.
 	the event loops use it (*driver*); otherwise the LUN fails when it is opened, which
 	*holdfastd --check* does not predict. Default: auto.
 
-	With direct I/O, all engines but workers use libaio, with a context for each busy LUN and
-	reactor. If the sysctl _fs.aio-max-nr_ allows no more, the log has *aio\_unavailable*, and
-	slower worker threads do the I/O until you raise it. No restart is needed.
+	With direct I/O, all engines but workers use libaio. If the log has *aio\_unavailable*, raise
+	the sysctl _fs.aio-max-nr_; slower threads do the I/O until then.
 
 *direct:* _WORD_
 	Whether I/O bypasses the page cache (O_DIRECT): auto, on or off. With direct I/O, writes
@@ -660,14 +638,12 @@ also have mode 0640 and that user's primary group.
 	larger than *block_size* and smaller than a memory page (kernels with 16 or 64 KiB pages).
 	Direct I/O could corrupt it after a snapshot. With on, the log has *lun\_not\_direct*.
 
-	With direct I/O the server's memory is no cache: each read goes to the disk, nothing is read
-	ahead, and each write waits for the disk. Set off if the memory holds most of the data in
-	use, such as a template from which many hosts boot. Also try off for hard disks without a
-	caching controller, and for hosts that write less than 4 KiB at a time to a thin file.
+	With direct I/O the server neither caches nor reads ahead. Set off if the memory holds most of
+	the data in use, such as a template from which many hosts boot. Also try off for hard disks
+	without a caching controller, and for hosts that write less than 4 KiB at a time to a thin file.
 
-	With direct I/O, commands of 128 KiB or more give up about 15 % of their throughput to shorter
-	ones, so a file copy delays a database on the same LUN less. The engine workers does not do
-	this.
+	With direct I/O through libaio, commands of 128 KiB or more give up about 15 % of their
+	throughput to shorter ones on the same LUN.
 
 *write_cache:* _SWITCH_
 	The initial state of the write cache (WCE in the caching mode page). When on, only flushes
@@ -698,8 +674,7 @@ also have mode 0640 and that user's primary group.
 
 *naa:* _TEXT_
 	The NAA designator: 32 hexadecimal digits starting with 6, or 16 starting with 2, 3 or
-	5. Set it when migrating a disk from another target, to preserve the multipath WWID, the
-	/dev/disk/by-id/wwn-... link and the disk's identity in Windows. Unique in the file.
+	5. It keeps the WWID of a migrated disk. Unique in the file.
 	Default: derived from uuid.
 
 *serial:* _TEXT_
@@ -737,9 +712,8 @@ also have mode 0640 and that user's primary group.
 	witness.
 
 *copy_offload:* _SWITCH_
-	Support ODX and EXTENDED COPY with this LUN as the source or destination. A reload applies
-	the key without closing the backing store, and hosts get the unit attention INQUIRY DATA HAS
-	CHANGED. Default: on; off for a witness, an optical or a zoned disk.
+	Support ODX and EXTENDED COPY with this LUN as the source or destination. Default: on; off for a
+	witness, an optical or a zoned disk.
 
 *preallocate:* _SWITCH_
 	Allocate all blocks when the file is created, instead of creating a sparse (thin
@@ -752,8 +726,7 @@ also have mode 0640 and that user's primary group.
 	the hint to a file that has data, such as one from *snapshot receive*. Space that it has set
 	aside for writes to shared blocks, at most the LUN's size, counts as used, also against
 	*reserve*. It can outlast UNMAP and the snapshot; *xfs_spaceman -c "prealloc -s"* _MOUNT_
-	frees it. With a hint above 128 KiB it counts as free instead, and the daemon frees it when
-	the file system is almost full.
+	frees it. For larger hints, see _docs/snapshots.md_.
 
 *online:* _SWITCH_
 	When off, the backing store is closed; see *lun offline* in *holdfast*(8). Default: on.
@@ -787,7 +760,8 @@ also have mode 0640 and that user's primary group.
 *cloning:* _TEXT_
 	The id of a snapshot. *snapshot clone*, *backup restore* and the API set it until the data is
 	complete, so that a repeat can continue after an interruption. Meanwhile *lun online*,
-	*lun resize* and *lun set* are refused. Default: none.
+	*lun resize* and *lun set* are refused. *recover* sets it for a disk that it lacks; *lun online*
+	accepts that disk's original file. Default: none.
 
 *pr_retain:* _WORD_
 	always or standard. Overrides *pr_retain* in *THE FILE* for this LUN. Default: the
@@ -879,7 +853,8 @@ The keys of a backup job; see docs/backups.md. A version stays if any of the *ke
 	Default: none.
 
 *exclude:* _LIST_
-	The names of 1 to 1024 LUNs that *targets* leaves out. Default: none.
+	The names of 1 to 1024 LUNs that *targets* leaves out, or of witnesses, which each job
+	otherwise saves for *holdfast recover*. Default: none.
 
 *to:* _TEXT_
 	The destination: /DIRECTORY, USER@HOST:/DIRECTORY or ssh://USER@HOST:PORT/DIRECTORY. A remote
@@ -917,12 +892,16 @@ The keys of a backup job; see docs/backups.md. A version stays if any of the *ke
 	The most bytes that a backup sends in a second, 64K to 1T. Restores are not limited.
 	Default: no limit.
 
+*secrets:* _SWITCH_
+	The configuration copy that each backup stores includes the secrets, shell commands, comments,
+	and the API's tokens and key; never the SSH key. They are not encrypted (_docs/recovery.md_).
+	*backup add* turns it on. Gateways with a shared configuration store no copy. Default: off.
+
 # TCMU PLUGINS
 
 Backend tcmu uses the plugins of tcmu-runner 1.5 or 1.6. Install the package tcmu-runner;
-Holdfast needs neither its daemon nor its kernel module. For Ceph images, use backend rbd.
-The plugin handler\_rbd is not supported, because it does not prevent another server from
-writing to the same image.
+Holdfast needs neither its daemon nor its kernel module. For Ceph images use backend rbd, because
+handler\_rbd does not lock out other servers.
 
 Each plugin runs in a separate holdfast-tcmu process. A crash affects only one LUN (*crashed* in
 *holdfast*(8)), and loses no acknowledged write or reservation. On a zoned disk, a retried write
@@ -934,15 +913,13 @@ An image must have a cluster size of at most 64K and must not use compression or
 Internal snapshots are allowed only with *readonly*. A backing file must have the same virtual
 size as the image. The daemon rejects other images, external data files and qcow version 1.
 
-The daemon repairs reference counts left inconsistent by a crash. After a plugin crash, the LUN
-resumes only if the image and its backing files are still the same files.
+The daemon repairs reference counts left inconsistent by a crash.
 
 An image may have a chain of up to 16 backing files, which *holdfast lun list* and
 *holdfastd --check* display. Each backing file is read in the format, raw or qcow2, that its
-overlay records (*qemu-img create -F*). A qcow2 header that a guest has written to a raw disk is
-therefore treated as data. If no format is recorded, the backing file is probed, and rejected if
-it refers to another file. To record the format, run *qemu-img rebase -u -b* _FILE_ *-F* _FORMAT_.
-Never record qcow2 for a file that a guest could have written as a raw disk.
+overlay records (*qemu-img create -F*). If no format is recorded, the backing file is probed, and
+rejected if it refers to another file. To record the format, run *qemu-img rebase -u -b* _FILE_ *-F*
+_FORMAT_. Never record qcow2 for a file that a guest could have written as a raw disk.
 
 A backing file must not be the backing store of another online LUN.
 
@@ -953,7 +930,7 @@ every limit that applies to it. Each host is guaranteed an equal share of a LUN'
 its sessions and queue depth, and unused shares go to the other hosts.
 
 A LUN's limit can be exceeded by one command per host, and a host's limit by one command per LUN.
-Later commands are delayed to compensate, even after a new login or a reload.
+Later commands make up for that.
 
 Limits apply to commands that read, write, verify or unmap blocks. For UNMAP and for WRITE SAME
 with zeroes, the number of backend operations counts, not the number of bytes. Flushes,
@@ -965,8 +942,7 @@ like WRITE SAME with zeroes.
 
 When a host's queued commands would take more than about 5 seconds at the limit (15 seconds in a
 session that uses only one LUN), further commands get TASK SET FULL. The host then queues them
-itself, so they do not time out. Even so, an operating system is barely usable with less than a
-few MiB per second.
+itself, so they do not time out.
 
 # EXAMPLES
 
@@ -985,8 +961,7 @@ targets:
       - {lun: 0, name: csv1, path: /srv/csv1.img, size: 1T}
 ```
 
-More examples are in _/usr/share/doc/holdfast/examples_ or
-_/usr/local/share/doc/holdfast/examples_.
+More examples are in _/usr/share/doc/holdfast/examples_.
 
 # SEE ALSO
 

@@ -47,9 +47,7 @@ systemd, reports readiness with *sd_notify*(3).
 	Shut down cleanly. The daemon asks initiators to log out and serves them until they do,
 	completes outstanding commands and flushes caches. This takes at most 5 s, or 12 s if a
 	backing store or the log hangs. It takes longer only while LUNs keep finishing, as with
-	thousands of slow disks; the daemon then extends the stop timeout of systemd.
-
-	If the service manager has a descriptor store, *SIGINT* announces a restart. See *RESTARTS*.
+	thousands of slow disks; the daemon then extends the stop timeout of systemd. See *RESTARTS*.
 
 *SIGHUP*
 	Reload the configuration, like *holdfast reload*. The result is reported only in the log.
@@ -64,10 +62,8 @@ time out. systemd repeats a failed start until it succeeds, unless the configura
 the service stays failed with status 78 until you start it. If the cause may be temporary (the file,
 a *secret_file* or the *user* is not available), the daemon first waits up to 30 s for it.
 
-For a restart the unit sends *SIGINT*. The daemon then answers the commands that are running, and
-drops each connection with Async Message event 2 and Time2Wait 0, so hosts reconnect at once. A
-connection whose commands take more than 0.5 s is closed without this message. Its host, and every
-host after a crash, waits as long as it is configured to: 2 s on Linux.
+For a restart the unit sends *SIGINT*, and the daemon tells hosts to reconnect at once. After a
+crash, or if its commands take more than 0.5 s, a host waits as it is configured to.
 
 The daemon uses the store only if *FDSTORE* in its environment gives the store's size, and never
 with *--failover*. To turn it off, set FileDescriptorStoreMax=0 and Environment=FDSTORE=0 in a
@@ -84,13 +80,12 @@ drop-in.
 	of the configuration cannot be served at present. A port in use by another program, or a
 	portal address that is not assigned to any interface, is only a warning.
 
-	A process that has handed over to a new one because a disk hangs also exits with 1.
-
 *2*
 	The command line is invalid.
 
-If *HOLDFAST_CONFIG_EXIT_STATUS* is set in the environment, a start that fails because of the
-configuration exits with that status instead of 1. The systemd unit sets it to 78.
+*78*
+	Under systemd, the configuration has errors. *HOLDFAST_CONFIG_EXIT_STATUS* in the environment
+	sets this number.
 
 # LOGGING
 
@@ -106,17 +101,15 @@ line a minute. That interval doubles up to sixteen minutes, until one passes wit
 The daemon locks each backing file and device, and serves a LUN only while it holds the lock.
 It also takes and respects QEMU's locks: *qemu-img* cannot write to a served file, and needs *-U*
 to read one that hosts can write.
-If the daemon is killed, the lock remains until the kernel has completed its last write. A write
-from an old daemon therefore cannot overwrite a write from its successor.
+A killed daemon keeps the lock until its last write is complete, so no old write lands on newer
+data.
 
 A reservation command that registers other initiator ports (SPEC_I_PT, REGISTER AND MOVE) must
 identify each port by iSCSI name and ISID. TransportIDs without an ISID (format 00b) are
 rejected, as SPC-4 permits.
 
-An initiator that reconnects gets a unit attention if mode parameters, *write_cache*,
-*copy_offload*, write protection, the capacity or its LUN list changed while it was disconnected,
-or if space ran low. This also works across a restart of the daemon. The initiator must use the
-same ISID and portal group as before. Each target tracks the 1024 I_T nexuses that logged in or out most recently.
+An initiator that reconnects with the same ISID and portal group gets the unit attentions for
+changes that it has missed, also across a restart. Each target remembers 1024 I_T nexuses.
 
 If an event loop stalls for 5 s, the daemon aborts. After that or any other crash, systemd restarts
 it, with all data and reservations.
@@ -155,7 +148,10 @@ To convert a server that runs as root:
 
 To go back, remove the key, give the configuration and secret files mode 0600, and restart.
 
-A block device loses its owner at each boot and at each event of udev. Add a rule to
+A block device loses its owner at each boot and at each event of udev. For an empty, unused device,
+*holdfast init* and *holdfast lun add* write a rule, which is removed with the LUN. So do *holdfast
+recover*, and *lun add* for the device and name of a removed LUN. For other devices with data, and on
+two servers, add a rule to
 _/etc/udev/rules.d/99-holdfast.rules_, with the name of its link in _/dev_, and run
 *udevadm trigger --settle* _DEVICE_. The group *disk* would open all disks to the user.
 
@@ -174,12 +170,9 @@ With *user*, these limits apply:
 
 # FAILURE HANDLING
 
-Most failures put one LUN into one of the *STATES* in *holdfast*(8). This section lists the others,
-each with its *event=* in the log.
-
-*A write or flush fails* (io\_failed, with the error code, such as ENOSPC)
-	The host gets HARDWARE ERROR, and often does not show the cause. After a failed flush, the
-	LUN is in the state *failed*.
+Most failures put one LUN into one of the *STATES* in *holdfast*(8); a failed write gets HARDWARE
+ERROR, and *event=io\_failed* in the log has its cause. For gateways, see _docs/gateways.md_. The
+other failures and their events are:
 
 *state\_dir is full or its disk fails* (store\_failed)
 	Reservation commands that cannot be saved fail without changing anything; reads and
@@ -189,13 +182,9 @@ each with its *event=* in the log.
 *state\_dir hangs* (journal)
 	Reservation commands wait until it responds; reads and writes continue.
 
-*A snapshot fails, or the daemon ends while creating one* (snapshot\_failed, snapshot\_removed)
-	Its files are removed, for all of its LUNs. The next increment includes the changes since the
-	last complete snapshot, unless the daemon has crashed.
-
-*The daemon ends while it deletes a snapshot in Ceph* (snapshot\_purged, snapshot\_left)
-	The snapshot is in the image's trash, and keeps its space. It is removed when the LUN is
-	next opened, here or on another gateway.
+*A snapshot fails or is interrupted* (snapshot\_failed, snapshot\_removed)
+	Its files are removed, for all of its LUNs. One in Ceph whose deletion was interrupted keeps its
+	space until the LUN is next opened (snapshot\_purged, snapshot\_left).
 
 *Changed blocks are no longer known* (snapshot\_chain\_broken)
 	The next *holdfast snapshot send --since* sends a full stream. The causes are a crash, a
@@ -207,15 +196,11 @@ each with its *event=* in the log.
 	The snapshot is not listed, and its files are not changed. _NAME.img_ is still a raw image.
 	Remove _NAME.record_ and _NAME.img_ when you no longer need them.
 
-*A gateway loses all or part of Ceph, or fails* (gateway\_cut\_off, seat\_offered, lun\_let\_go, seat\_taken)
-	See _/usr/share/doc/holdfast/docs/gateways.md_.
-
 *The server loses power while its hosts keep running* (writes\_lost, writes\_lost\_told)
 	Each host that may have lost a write gets HARDWARE ERROR once, on its next flush. Check
 	those hosts' file systems on the LUN. Hosts that have restarted need no action.
 
-	A host that lost no writes may also get this error, if the power failed just after its
-	last flush. While other hosts write continuously, this window is up to 10 s.
+	A host whose last flush was up to 10 s before the failure may get the error without a loss.
 
 	QEMU with *werror=stop* pauses the virtual machine when a flush fails and retries the flush
 	on *cont*, so the guest never learns of the lost write. The default, *werror=enospc*,
@@ -266,9 +251,8 @@ names the state file and the remedies. Other LUNs are not affected.
   files _lu-UUID.\*_. No restart is needed.
 - If the LUN or its target was renamed, or the backing store was moved from another server with its
   files _lu-UUID.\*_, set the *uuid* given in the log. The LUN keeps its identity and reservations.
-- If the backing store is a copy from another server, run *holdfast lun adopt* _LUN_. This makes
-  it an independent disk without reservations.
-- If no host needs to stay fenced, run *holdfast lun adopt* _LUN_.
+- If no host needs to stay fenced, run *holdfast lun adopt* _LUN_. A copy from another server then
+  becomes an independent disk without reservations.
 
 The mark of a file is its extended attribute _user.holdfast_. For block devices, and for file
 systems without extended attributes, the marks are in the directory _STATE\_DIR.disks_; move this
@@ -314,9 +298,6 @@ reservation types 6 and 8. It cannot prevent other hosts from writing:
 A configuration change never unfences a host. If it makes the reservation holder read-only, the
 reservation remains, and the log warns if no host can write.
 
-With several gateways, the configuration of the gateway that owns the LUN determines which hosts
-are read-only.
-
 # TWO SERVERS
 
 With *--failover*, two servers form an active/passive pair and serve the same LUNs from a volume
@@ -332,17 +313,13 @@ resource agent *ocf:holdfast:server*. The option has these effects:
   reload or undo them. A start does apply the file if only keys that need a restart differ, if the
   file was saved after a clean stop, or if the same server restarts after a clean stop and no reload
   has refused the file. Only the last two cases apply *state\_dir*, *control* and *user*. To force
-  it, remove _applied.yaml_ from *state\_dir*. After a peer with version 0.3.0 has served, only the
-  file counts.
+  it, remove _applied.yaml_ from *state\_dir*.
 - *pr\_retain* must be always. *write\_cache* defaults to off, and must not be on. Hosts cannot
   enable the write cache, and a saved mode page that enables it is ignored. A server failure
   therefore loses neither reservations nor acknowledged writes.
 - Portals can listen on floating addresses that are not yet assigned to the server.
-- A stop waits only 0.1 s for hosts to log out, because that address is usually gone by then.
-- After an I/O error, the daemon tests the volume by writing to the file _server_ in *state\_dir*.
-  If that write also fails, the volume is considered lost (*event=volume\_lost*): the daemon
-  closes all connections and exits with status 1, and hosts wait for the other server without an
-  I/O error. If the write succeeds, only one backing store has failed, and the host gets the error.
+- If after an I/O error *state\_dir* cannot be written either (*event=volume\_lost*), the daemon
+  exits with status 1, and hosts wait for the other server. Otherwise the host gets the error.
 
 File locks give protection only within one server. Before the daemon starts on one server, the
 cluster manager or administrator must make sure that it has stopped on the other.
@@ -364,19 +341,23 @@ _/var/lib/holdfast_
 	- _lu-\*.uuid_, _lu-\*.device_: a LUN's generated UUID, and the identity of its block device.
 	- _lu-\*.snapshots_, _lu-\*.changes_: the location of its snapshots, and the blocks changed
 	  since the newest one.
-	- _lu-\*.after_, _lu-\*.rollback_, _deleting/_: records of an unfinished *after* command,
-	  rollback or restore, and *lun delete*.
-	- _lu-\*.reclaimed_: the warning that snapshots were deleted for space.
-	- _notified\*.json_: the problems that each channel has reported.
+	- _lu-\*.after_, _lu-\*.rollback_, _deleting/_: unfinished commands.
+	- _lu-\*.reclaimed_, _notified\*.json_, _acknowledged.json_: the state of warnings and alerts.
 	- _events.0_, _events.1_, _load-history_: the data of *holdfast history*.
-	- _acknowledged.json_: the acknowledged problems.
+	- _admission_: the hosts that may log in after a recovery. While it is unreadable, no LUN is served.
 	- _backups.json_, _lu-\*.lineage_, _backup-ssh/_: the results of backup jobs, the proof that a
-	  disk descends from its backup, and the SSH key.
-	- _host-luns_: the disk that each host last saw at each LUN number, and whether it logged out.
-	- _host-paths_: the paths that hosts have had, and their last refused logins.
+	  disk descends from its backup, and the SSH key. Unreadable results are kept as _\*.unreadable_.
+	- _host-luns_, _host-paths_: the disks, paths and refused logins that hosts have had.
 	- _lu-\*.history.N_, _lu-\*.witness.N_, _sessions.N_: the journals of *pr history*, of *witness
-	  log*, and of logins and logouts. Each record is one line with a CRC32C and a JSON object. The
-	  files 0 and 1 are used in rotation. You can delete the history while the daemon is stopped.
+	  log*, and of logins and logouts. Each record is one line with a CRC32C and a JSON object. You
+	  can delete the history while the daemon is stopped.
+
+_.holdfast-config\*.json_
+	The configuration copy for a recovery, with all secrets and mode 0600: in *state_dir*, in
+	*data_dir*, and beside each writable LUN's file. It follows a change within seconds, and has
+	at most 12 MiB. Where a file system ignores the mode, it has no secrets. A backup destination
+	keeps each server's last 10, and those within its *--min-age*, up to 4096 in all. None is
+	written while _.holdfast-config.hold_ exists in *state_dir*.
 
 _PATH.snapshots/_, _DATA\_DIR/snapshots/lu-UUID/_
 	The snapshots of a LUN that is a file, and of any other local LUN. With *snapshots.dir* they
