@@ -273,7 +273,7 @@ json_t *control_lun_delete(struct control_request *rq)
 	error = check_idle(rq->lu, rq->force && rq->dry_run, &reserved);
 	if (error)
 		return error;
-	if (shared ? deletion_record(rq->lu, &record, &e)
+	if (shared ? deletion_record(rq->lu, &record, control_job_alive, &e)
 		   : deletion_prepare(rq->lu, file, rq->dry_run, control_job_alive, &e))
 		return control_snapshot_error(&e);
 	if (!rq->dry_run)

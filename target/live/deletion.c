@@ -296,7 +296,7 @@ int deletion_prepare(struct lu *lu, const char *file, bool dry_run, void (*alive
 	if (!err && l->path)
 		err = check_file_is_own(lu, l->path, alive, e);
 	if (!err && !planned)
-		err = snapshot_purge_check(lu->snapshots, snapshots, e);
+		err = snapshot_purge_check(lu->snapshots, snapshots, alive, e);
 	if (err)
 		return err;
 	if (!planned && !lu_identified(lu_known(lu)))
@@ -311,7 +311,7 @@ int deletion_prepare(struct lu *lu, const char *file, bool dry_run, void (*alive
 	return 0;
 }
 
-int deletion_record(struct lu *lu, char **record, struct snapshot_error *e)
+int deletion_record(struct lu *lu, char **record, void (*alive)(void), struct snapshot_error *e)
 {
 	const struct config_lun *l = opening_lun(lu->opening);
 	char id[FILE_ID_MAX] = "", unused[SNAPSHOT_PATH_MAX];
@@ -324,7 +324,7 @@ int deletion_record(struct lu *lu, char **record, struct snapshot_error *e)
 			e, err, "refused", "'holdfast cluster status' says why",
 			"LUN %s is not deleted: this gateway cannot tell who serves it", l->name);
 	err = check_store(lu, !l->online && err == -ENOENT, false, id, e)
-		      ?: snapshot_purge_check(lu->snapshots, unused, e);
+		      ?: snapshot_purge_check(lu->snapshots, unused, alive, e);
 	if (err)
 		return err;
 	if (*known.image_id && strcmp(known.image_id, id) != 0)

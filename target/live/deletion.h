@@ -40,7 +40,7 @@
 int deletion_prepare(struct lu *lu, const char *file, bool dry_run, void (*alive)(void),
 		     struct snapshot_error *e);
 /* The same checks for a shared configuration. *record gets the text, which the caller frees. */
-int deletion_record(struct lu *lu, char **record, struct snapshot_error *e);
+int deletion_record(struct lu *lu, char **record, void (*alive)(void), struct snapshot_error *e);
 /* Removes the records whose data `next` has again, from the files of its shared configuration. */
 void deletions_drop_wanted(json_t *files, const struct config *next);
 /* Completes deletions that another gateway has left behind. Every second; does not block. */

@@ -222,6 +222,7 @@ static int claim(struct snapshot_job *j, unsigned index, struct snapshot_error *
 	err = err ? err : snapshot_pin_add(s, &j->pins[index], rq->name, exclusive, e);
 	if (!err) {
 		s->jobs++;
+		s->deletions += rq->op == SNAPSHOT_DELETE;
 		s->changing |= changes_chain(rq);
 	}
 	pthread_mutex_unlock(&s->lock);
@@ -237,6 +238,7 @@ static void unclaim(struct snapshot_job *j, unsigned n)
 		pthread_mutex_lock(&s->lock);
 		cds_list_del(&j->pins[i].link);
 		s->jobs--;
+		s->deletions -= j->rq.op == SNAPSHOT_DELETE;
 		s->changing &= !changes_chain(&j->rq);
 		pthread_mutex_unlock(&s->lock);
 	}

@@ -105,6 +105,7 @@ struct snapshot_set {
 	struct config_lun *latest; /* for its section `snapshots` */
 	unsigned entered;
 	unsigned jobs;
+	unsigned deletions;		/* those jobs that delete a snapshot */
 	bool loading;			/* the provider's: it reads and repairs its files */
 	bool unsaved;			/* the provider's: its close() has something to store */
 	struct snapshot_info *creating; /* the job's; or NULL */

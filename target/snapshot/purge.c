@@ -5,9 +5,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "target/loop/reactor.h"
 #include "target/snapshot/local.h"
 #include "target/state/state_file.h"
+
+enum { DELETIONS_MS = 10000, POLL_US = 10000 };
 
 static int check_each(struct snapshot_set *s, struct snapshot_error *e)
 {
@@ -29,17 +33,31 @@ static int check_each(struct snapshot_set *s, struct snapshot_error *e)
 	return err;
 }
 
-int snapshot_purge_check(struct snapshot_set *s, char dir[SNAPSHOT_PATH_MAX],
+/* The daemon deletes snapshots at any time: expired ones, and those of removed backup jobs. */
+static bool is_busy_after_deletions(struct snapshot_set *s, void (*alive)(void))
+{
+	const uint64_t until = reactor_now_ms() + DELETIONS_MS;
+	bool busy;
+
+	pthread_mutex_lock(&s->lock);
+	while (s->deletions && reactor_now_ms() < until) {
+		pthread_mutex_unlock(&s->lock);
+		alive();
+		usleep(POLL_US);
+		pthread_mutex_lock(&s->lock);
+	}
+	busy = s->jobs || !cds_list_empty(&s->pins);
+	pthread_mutex_unlock(&s->lock);
+	return busy;
+}
+
+int snapshot_purge_check(struct snapshot_set *s, char dir[SNAPSHOT_PATH_MAX], void (*alive)(void),
 			 struct snapshot_error *e)
 {
-	bool busy;
 	int err;
 
 	*dir = '\0';
-	pthread_mutex_lock(&s->lock);
-	busy = s->jobs || !cds_list_empty(&s->pins);
-	pthread_mutex_unlock(&s->lock);
-	if (busy)
+	if (is_busy_after_deletions(s, alive))
 		return snapshot_fail(e, -EBUSY, "refused", "wait until that has ended",
 				     "a snapshot of LUN %s is being made, changed or read",
 				     s->l->name);

@@ -152,8 +152,11 @@ int snapshot_open(struct snapshot_set *s, const char *name, const char *since,
 
 /* ---- deleting a LUN (purge.c); both may block ------------------------------------------------ */
 
-/* Refuses while a snapshot is in use. dir gets their directory; "" if there can be none. */
-int snapshot_purge_check(struct snapshot_set *s, char dir[SNAPSHOT_PATH_MAX],
+/*
+ * Refuses while a snapshot is in use. Waits up to 10 s for those that are being deleted, and calls
+ * alive meanwhile. dir gets their directory; "" if there can be none.
+ */
+int snapshot_purge_check(struct snapshot_set *s, char dir[SNAPSHOT_PATH_MAX], void (*alive)(void),
 			 struct snapshot_error *e);
 /* Removes the snapshots of the closed LU with this UUID durably, and dir if it is empty then. */
 int snapshot_purge(const char *dir, const uint8_t uuid[16]);

@@ -102,6 +102,18 @@ class Jobs(CommandTest):
         (lun,) = self.json("snapshot", "list")["luns"]
         self.assertEqual(([s["name"] for s in lun["snapshots"]], lun["summary"]["warnings"]), (["one", "two"], []))
 
+    def test_lun_delete_waits_for_the_deletion_of_a_snapshot(self):
+        self.text("lun", "add", "kvm", "other", "size=8M")
+        self.text("snapshot", "create", "other", "old")
+        snapshot = self.held("snapshot", "delete", "other@old", at="unlink .img", nth=1)
+        self.assertIn("is being made, changed or read", self.refused(1, "refused", "lun", "delete", "--force", "other"))
+        lun = self.spawn("lun", "delete", "--force", "other")
+        self.assertRaises(subprocess.TimeoutExpired, lun.wait, 1)
+        self.injector.disarm()
+        self.ends(snapshot, 0)
+        self.ends(lun, 0)
+        self.assertEqual(list(self.dir.rglob("other*")), [])
+
     def test_rollback_needs_force(self):
         rollback = ("snapshot", "rollback", "disk@one", "--force", "--no-snapshot")
         self.text("lun", "offline", "disk", "--force")
