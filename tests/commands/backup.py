@@ -35,6 +35,7 @@ class WithVersion(BackupTest):
         self.text("lun", "offline", "--force", "disk")
         self.disk.write_bytes(data.ljust(self.SIZE, b"\0"))
         self.text("lun", "online", "disk")
+        self.await_luns()
 
 
 class Runs(WithVersion):

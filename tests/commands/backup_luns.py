@@ -70,6 +70,7 @@ class Failures(ThreeLuns):
         self.text("lun", "offline", "--force", "iso")
         self.text("lun", "set", "--force", "iso", f"snapshots.dir={self.dir}/data")
         self.text("lun", "online", "iso")
+        self.await_luns()
         self.assertIn("iso", self.run_job())
 
     def test_a_read_error(self):
@@ -199,6 +200,7 @@ class DuringARun(ThreeLuns):
         self.text("lun", "delete", "--force", "gone")
         self.text("lun", "offline", "--force", "a")
         self.text("lun", "online", "--force", "a")
+        self.await_luns()
         self.text("snapshot", "create", "a", "s")
         self.text("lun", "offline", "--force", "disk")
         self.assertEqual((self.end_run(), self.problems()), (OTHERS, ["backup_failed job/disk"]))

@@ -248,6 +248,7 @@ class Servers(WithVersion):
         self.text("lun", "offline", "--force", "disk")
         self.text("snapshot", "rollback", "--force", "disk@early")
         self.text("lun", "online", "--force", "disk")
+        self.await_luns()
         self.backup()
         self.forget_base()
         self.restore_in_place(self.first)

@@ -92,7 +92,7 @@ class History(TwoNetworks, CommandTest):
         self.text("host", "set", "c", "iops=100")
         self.text("host", "remove", "c")
         (self.dir / "backups").mkdir()
-        self.text("backup", "add", "nightly", "luns=disk", f"to={self.dir}/backups")
+        self.text("backup", "add", "nightly", "luns=disk", f"to={self.dir}/backups", "manual=on")
         soon(lambda: "backup" in self.events("config"))
         self.assertEqual(re.findall("config +((?:host|backup|setting) .*)", self.text("history")),
                          ["host c: add", 'host c: change ["iops"]', "host c: remove", "backup nightly: add"])

@@ -11,7 +11,7 @@ import subprocess
 import time
 
 import nexus
-from backup_fixture import PAGE, BackupTest, OnDevice
+from backup_fixture import PAGE, BackupTest, OnDevice, run
 from command import HANG_S, IQN, PROGRAMS, main, soon
 from injector import DENY, FAIL, HOLD, LOOKUP, MODES, Injector, sweep
 
@@ -158,6 +158,8 @@ class Records(LookupTest):
                 with self.failing(call):
                     apply()
                     soon(lambda: not record.exists())
+                # A start goes on to complete the record that it has dropped, and would find the next one.
+                soon(lambda: "hf-purge" not in run("sh", "-c", f"cat /proc/{self.daemon.process.pid}/task/*/comm 2>&1; true"))
                 self.await_ready()
         self.text("lun", "remove", "--force", "disk")
         self.holdfast(*DELETE)  # completes any record
@@ -171,6 +173,7 @@ class Records(LookupTest):
         path = self.record("changes")
         rolled_back = path.read_bytes()
         self.text("lun", "online", "--force", "disk")
+        self.await_luns()
         self.text("snapshot", "delete", "disk@s")
         self.snapshot("s")
         self.assertFalse(self.pages[0] in self.increment())
@@ -351,6 +354,7 @@ class Guards(LookupTest):
             if failed:
                 self.text(*command)
             self.text("lun", "online", "--force", "disk")
+            self.await_luns()
             self.assertEqual(self.sense(), "")
             self.assert_data(self.disk, self.saved[self.newest])
             return self.injector.hit()

@@ -272,6 +272,7 @@ class Month(ReferenceServer):
         with open(path, "r+b") as file:
             file.write(data)
         self.text("lun", "online", VM)
+        self.await_luns()
 
     def usb_backup(self, *flags):
         """Returns the version and its data. A refusal counts once, because the administrator overrides it."""
@@ -302,6 +303,7 @@ class Month(ReferenceServer):
         self.text("lun", "offline", VM)
         self.text("snapshot", "rollback", "--force", "--no-snapshot", f"{VM}@fresh")
         self.text("lun", "online", VM)
+        self.await_luns()
         self.text("snapshot", "delete", f"{VM}@fresh")
         self.usb_backup()
         self.verify_usb(*installed, "held")
