@@ -242,6 +242,8 @@ class Backups(RecoverTest):
         self.assertEqual(len(list(self.to.glob("disk/*.json"))), 1)
         hold.unlink()
         soon(lambda: len(list(self.to.glob("disk/*.json"))) == 2)
+        # The run's `backup serve` would outlive the daemon, and write while the directory is removed.
+        soon(lambda: not self.request(cmd="job list")["jobs"])
 
     def test_a_fence_outlasts_two_losses(self):
         self.lose()

@@ -1,14 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fails the Nth system call of `holdfast recover`, and kills it there, for all N (injector.py). A repeat must complete the same plan."""
+import pathlib
 import shutil
+import socket
 
 from backup_fixture import run
-from command import PROGRAMS, main
+from command import PROGRAMS, main, soon
+from fixture import children
 from injector import MODES, Injector, sweep
 from recover_fixture import NUMBERS, RecoverTest
 
 
 class Faults(RecoverTest):
+    def await_successor(self):
+        """Until it has its control socket, a repeat would start a second daemon. Then one could get that, and the other the portal."""
+        if any(pathlib.Path(f"/proc/{pid}/comm").read_text() == "holdfastd\n" for pid in children()):
+            with socket.socket(socket.AF_UNIX) as control:
+                soon(lambda: control.connect_ex(str(self.socket)) == 0)
+
     def try_fault(self, victim, mode, nth):
         self.end_successor()
         shutil.rmtree(self.root)
@@ -22,6 +31,7 @@ class Faults(RecoverTest):
             if done.status:
                 if nth % 2 and list(self.root.glob("etc/*/plan.json")):
                     self.end_successor()
+                self.await_successor()
                 repeat = self.attempt(*self.arguments)
                 self.assertEqual(repeat.status, 0, repeat.err)
             self.assertEqual((self.values(), self.same_wwids(), self.login("b")), ([2, 1, 1], list(NUMBERS), None))

@@ -110,9 +110,9 @@ targets:
         soon(lambda: self.request(cmd="status")["config_copy"]["current"])
 
     def stop(self):
-        # The stop itself waits only a second for the copies.
-        served = {lun["uuid"] for lun in self.luns().values() if lun["state"] == "ready"}
-        self.await_copy(lambda copy: served <= {lun.get("uuid") for lun in copy["luns"]})
+        # The stop itself waits only a second for the copies. A LUN that is still opening can have its UUID there, but no size.
+        served = {(lun["uuid"], lun["size"]) for lun in self.luns().values() if lun["state"] == "ready"}
+        self.await_copy(lambda copy: served <= {(lun.get("uuid"), lun["size"]) for lun in copy["luns"]})
         self.daemon.process.terminate()
         self.assertEqual(self.daemon.process.wait(HANG_S), 0)
         self.daemon.kill()
