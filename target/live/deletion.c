@@ -609,7 +609,7 @@ static int purge(const char *name, const struct intent *in, struct snapshot_erro
 
 	if (err)
 		return err;
-	while (openers_is_closing(name)) {
+	while (openers_is_closing(name) || snapshot_closed_lu_is_busy(in->uuid)) {
 		if (__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED))
 			return snapshot_fail(e, -ESHUTDOWN, "failed", NULL, "the daemon is ending");
 		usleep(POLL_US);

@@ -298,7 +298,7 @@ int snapshot_sets(struct snapshot_set ***out)
 	return all ? n : -ENOMEM;
 }
 
-bool snapshot_set_has_predecessor(const struct snapshot_set *s)
+static bool closed_set_is_busy(const uint8_t uuid[16], const struct snapshot_set *except)
 {
 	struct snapshot_set *other;
 	bool found = false;
@@ -307,7 +307,7 @@ bool snapshot_set_has_predecessor(const struct snapshot_set *s)
 	cds_list_for_each_entry(other, &sets, link) {
 		if (state_of(other) != SNAPSHOT_SET_CLOSED)
 			break;
-		if (other == s || memcmp(other->uuid, s->uuid, sizeof(s->uuid)) != 0)
+		if (other == except || memcmp(other->uuid, uuid, sizeof(other->uuid)) != 0)
 			continue;
 		pthread_mutex_lock(&other->lock);
 		found |= other->jobs || other->loading;
@@ -315,6 +315,16 @@ bool snapshot_set_has_predecessor(const struct snapshot_set *s)
 	}
 	pthread_mutex_unlock(&sets_lock);
 	return found;
+}
+
+bool snapshot_set_has_predecessor(const struct snapshot_set *s)
+{
+	return closed_set_is_busy(s->uuid, s);
+}
+
+bool snapshot_closed_lu_is_busy(const uint8_t uuid[16])
+{
+	return closed_set_is_busy(uuid, NULL);
 }
 
 bool snapshot_path_is_served(const char *path, char name[LU_NAME_MAX + 1])

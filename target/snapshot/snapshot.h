@@ -150,6 +150,9 @@ int snapshot_list(struct snapshot_set *s, struct snapshot_info **out, struct sna
 int snapshot_open(struct snapshot_set *s, const char *name, const char *since,
 		  struct snapshot_reader **out, struct snapshot_error *e);
 
+/* Closing a LU does not wait for its jobs. Whether one may still change files. Does not block. */
+bool snapshot_closed_lu_is_busy(const uint8_t uuid[16]);
+
 /* ---- deleting a LUN (purge.c); both may block ------------------------------------------------ */
 
 /*

@@ -114,6 +114,23 @@ class Jobs(CommandTest):
         self.ends(lun, 0)
         self.assertEqual(list(self.dir.rglob("other*")), [])
 
+    def test_lun_delete_waits_for_a_job_that_begins_after_its_check(self):
+        self.text("lun", "add", "kvm", "other", "size=8M")
+        self.text("snapshot", "create", "other", "old")
+        command = Injector(self.dir / "command")
+        command.arm(HOLD, 1, "renameat2")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            lun = pool.submit(self.holdfast, "lun", "delete", "--force", "other", environment=command.environment)
+            soon(command.hit)
+            self.injector.arm(HOLD, 1, "unlink .deleted")
+            self.request(cmd="snapshot delete", lun="other", snapshot="old")
+            soon(self.injector.hit)
+            command.disarm()
+            self.assertRaises(TimeoutError, lun.result, 1)
+            self.injector.disarm()
+            self.assertEqual(lun.result().status, 0, lun.result())
+        self.assertEqual(list(self.dir.rglob("other*")), [])
+
     def test_rollback_needs_force(self):
         rollback = ("snapshot", "rollback", "disk@one", "--force", "--no-snapshot")
         self.text("lun", "offline", "disk", "--force")
