@@ -96,7 +96,10 @@ class Tree:
             return Inode(st.st_mode, frozenset(read_pages(path)), st.st_size, attributes, st.st_mtime_ns)
         while stat.S_ISDIR(st.st_mode):
             with contextlib.suppress(FileNotFoundError):  # another thread has removed a name meanwhile
-                return Inode(st.st_mode, frozenset((name, self.open(f"{path}/{name}", os.O_NOFOLLOW)) for name in self.names(path)))
+                entries = frozenset((name, self.open(f"{path}/{name}", os.O_NOFOLLOW)) for name in self.names(path))
+                # A rename between two of these opens would show one file under both names.
+                if all(os.lstat(f"{path}/{name}").st_ino == child for name, child in entries):
+                    return Inode(st.st_mode, entries)
         return Inode(st.st_mode)
 
     def names(self, directory):

@@ -9,7 +9,7 @@ import unittest.mock
 
 import injector
 from command import main
-from power_cut import PAGE, PowerCuts
+from power_cut import PAGE, PowerCuts, Tree
 
 
 class Faults(unittest.TestCase):
@@ -90,6 +90,22 @@ class Power(unittest.TestCase):
 
     def test_a_removed_file_can_return(self):
         self.assertEqual(self.contents("fsync(d); unlink('file')")[1], {"old", None})
+
+    def test_a_concurrent_exchange_makes_no_hard_link(self):
+        def open_then_exchange(*arguments):
+            del tree.open
+            number = tree.open(*arguments)
+            for old, new in "ac", "ba", "cb":
+                (root / old).rename(root / new)
+            return number
+
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in "ab":
+            (root / name).touch()
+        tree = Tree(root, (), None)
+        self.addCleanup(tree.close)
+        tree.open = open_then_exchange
+        self.assertEqual(tree.read(tree.top).content, {(name, (root / name).stat().st_ino) for name in "ab"})
 
     def test_a_command_without_a_sync_fails_the_sweep(self):
         self.assertRaisesRegex(AssertionError, "no sync was recorded", self.contents, "put(f, b'new')")
