@@ -15,8 +15,10 @@ interface Report {
 
 const reports = createStore<Report[]>([]);
 const remove = (report: Report) => reports.update(all => all.filter(other => other !== report));
-const add = (report: Report) =>
-	reports.update(all => [report, ...all.filter(other => other.variant !== "success" && other.title !== report.title)]);
+// A job in the background can fail at any moment, also before a success has been read.
+const replaces = (report: Report, other: Report) =>
+	other.title === report.title || (other.variant === "success" && report.variant !== "danger");
+const add = (report: Report) => reports.update(all => [report, ...all.filter(other => !replaces(report, other))]);
 
 export function reportFailure(title: string, error: Failure) {
 	add({ title: `${title}: failed`, variant: "danger", lines: [error.message, ...explanation(error)], stays: true });
