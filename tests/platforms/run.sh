@@ -179,6 +179,8 @@ services() {
 	is "the same services are enabled" diff "$tmp/before" <(enabled "$root")
 	is "an upgrade of the packages" offline "$root" 'dpkg -i /var/cache/apt/archives/tgt_* /var/cache/apt/archives/openssh-server_*'
 	is "it enables none either" diff "$tmp/before" <(enabled "$root")
+	# tgt's init script calls tgtadm without waiting for the daemon, and fails if that starts slowly.
+	ln -sf /bin/true "$root/usr/sbin/tgtadm"
 	is "the packages do start enabled services here" offline "$root" \
 		'update-rc.d tgt enable; update-rc.d ssh enable; dpkg-reconfigure tgt openssh-server; pgrep -x tgtd; pgrep -x sshd'
 }
