@@ -882,6 +882,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	Remove the hosts' devices first. Even with *--force*, the command refuses a LUN that is in use,
 	reserved, or has I/O or a snapshot job in progress. It also refuses while a snapshot is served
 	as a LUN, was made by *snapshots.create*, or has a clone in Ceph. Clones of a file stay.
+	It waits up to 10 s for a snapshot that is being deleted.
 
 	A file is not deleted if another LUN needs it, under any name or as a backing file, if it
 	has another LUN's mark, or if another process has locked it. The image of an offline LUN is
