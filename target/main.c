@@ -45,6 +45,7 @@
 #include "target/net/net.h"
 #include "target/observe/paths.h"
 #include "target/loop/notify.h"
+#include "target/loop/rcall.h"
 #include "target/snapshot/snapshot.h"
 #include "target/state/presence.h"
 #include "target/state/state_file.h"
@@ -380,6 +381,7 @@ static int serve(struct config *cfg)
 		applied_stopped(daemon_cfg());
 	timeline_close();
 	presence_stop();
+	rcall_flush(); /* a journal's last write counts as pending until its reactor returns */
 	/* The reactors idle by now; stores may still ring them while they are closed. */
 	tear_down();
 	log_info("event=stopped state=stopped failed_flushes=%u", bad);

@@ -51,7 +51,7 @@ struct journal {
 	uint64_t lost_all;	   /* atomic: since the start */
 	bool warned;
 	struct batch pending;
-	struct reactor *home; /* the reactor that appends; it owns these fields */
+	struct reactor *home; /* atomic: the reactor that appends; it owns these fields */
 	struct timer timer;   /* until the next fdatasync() */
 	uint64_t synced_at;   /* time of the last fdatasync(), ms */
 	bool closing;
@@ -346,7 +346,7 @@ static void settle_here(void *arg)
 {
 	struct journal *j = arg;
 
-	if (reactor_self() != j->home)
+	if (reactor_self() != __atomic_load_n(&j->home, __ATOMIC_RELAXED))
 		return;
 	j->closing = true;
 	timer_cancel(&j->timer);
@@ -395,7 +395,7 @@ void journal_append(struct journal *j, const char *body)
 	assert(len >= 2 && len <= JOURNAL_BODY_MAX && body[0] == '{' && body[len - 1] == '}');
 	if (!j)
 		return;
-	j->home = reactor_self();
+	__atomic_store_n(&j->home, reactor_self(), __ATOMIC_RELAXED);
 	__atomic_store_n(&j->final, false, __ATOMIC_RELAXED);
 	j->timer.fn = sync_due;
 	seq = j->next++;
@@ -458,9 +458,11 @@ unsigned journals_settle(unsigned ms)
 {
 	struct journal *j;
 
+	pthread_mutex_lock(&journals_lock);
 	cds_list_for_each_entry(j, &journals, link)
 		__atomic_store_n(&j->final, true, __ATOMIC_RELAXED);
 	rcall_each(settle_all_here, NULL);
+	pthread_mutex_unlock(&journals_lock);
 	return journals_wait(ms);
 }
 

@@ -47,6 +47,7 @@ ok() {
 		head -n 20 "$out" | command cut -c 1-300 | sed 's/^/    | /'
 		head -n 20 "$err" | command cut -c 1-300 | sed 's/^/    | /'
 		died
+		[ ! -f "$D/log" ] || clean_log || :
 	fi
 }
 # Prints the last words of a daemon that has ended without being told to, once.

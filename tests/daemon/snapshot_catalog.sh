@@ -429,7 +429,7 @@ part_changes() {
 	kill -TERM "$daemon"
 	ok "is cancelled by a stop" logs 'event=snapshot_failed lun=a snapshot=lost .*cancelled'
 	release
-	ok "which is clean" eval 'await_client; finish 0 && ! compgen -G "$A/lost*"'
+	ok "which is clean" eval 'finish 0 && await_client && ! compgen -G "$A/lost*"'
 	ok "no change is lost" eval 'up && snap a s5 && exact a s4 s5 1'
 
 	ok "a sweep" sweep lost

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <pthread.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -72,6 +73,8 @@ static void append_here(void *arg)
 	struct burst *b = arg;
 	char body[JOURNAL_BODY_MAX + 1];
 
+	if (reactor_self() != reactor_at(0))
+		return;
 	for (unsigned i = b->from; i < b->from + b->n; i++) {
 		snprintf(body, sizeof(body), "{\"n\":%u%s%s%s}", i, b->pad ? ",\"pad\":\"" : "",
 			 b->pad ? b->pad : "", b->pad ? "\"" : "");
@@ -545,6 +548,8 @@ static void store_done(struct work *w)
 
 static void store_here(void *arg)
 {
+	if (reactor_self() != reactor_at(0))
+		return;
 	store = (struct work){ .class = WORK_STORE, .run = store_run, .done = store_done };
 	work_submit(&store);
 }
@@ -602,6 +607,30 @@ static void test_close_syncs_late_records(void)
 	CU_ASSERT(__atomic_load_n(&syncs_bad, __ATOMIC_RELAXED) > 0);
 }
 
+static bool stop_has_settled; /* relaxed, so that it orders nothing for ThreadSanitizer */
+
+static void *late_job(void *j)
+{
+	while (!__atomic_load_n(&stop_has_settled, __ATOMIC_RELAXED))
+		usleep(100);
+	append(j, 0, 1, NULL);
+	return NULL;
+}
+
+static void test_job_ends_during_stop(void)
+{
+	struct journal *j = fresh();
+	pthread_t job;
+
+	CU_ASSERT_FATAL(!pthread_create(&job, NULL, late_job, j));
+	CU_ASSERT_EQUAL(journals_settle(1000), 0);
+	__atomic_store_n(&stop_has_settled, true, __ATOMIC_RELAXED);
+	pthread_join(job, NULL);
+	j = reopen(j);
+	CU_ASSERT_EQUAL(look(j, 0, NULL).n, 1);
+	journal_close(j);
+}
+
 int main(void)
 {
 	/* clang-format off */
@@ -613,9 +642,10 @@ int main(void)
 		UNIT(test_longest_record), UNIT(test_read_while_written), UNIT(test_close_writes),
 		UNIT(test_sync_fails), UNIT(test_sync_fails_at_rotation), UNIT(test_stuck),
 		UNIT(test_close_syncs_late_records), UNIT(test_torn_end_warns_once),
+		UNIT(test_job_ends_during_stop),
 	};
 	/* clang-format on */
-	struct reactor_options o = { .count = 1 };
+	struct reactor_options o = { .count = 2 };
 	int rc;
 
 	log_init(LOG_LEVEL_ERROR); /* warnings are what is asked for here, by the hundred */
