@@ -276,7 +276,7 @@ static void test_torn_end_warns_once(void)
 	j = journal_open(dir, "test");
 	log_init(LOG_LEVEL_ERROR);
 	log_set_fd(STDERR_FILENO);
-	CU_ASSERT_FATAL(runtime_start(&(struct reactor_options){ .count = 1 }, 1) == 0);
+	CU_ASSERT_FATAL(runtime_start(&(struct reactor_options){ .count = 2 }, 1) == 0);
 	CU_ASSERT(pread(fd, said, sizeof(said) - 1, 0) > 0);
 	CU_ASSERT_PTR_NOT_NULL(strstr(said, "the end was torn"));
 	CU_ASSERT_PTR_NULL(strstr(said, "cannot be cut"));
