@@ -424,10 +424,10 @@ part_changes() {
 	ok "for all its LUNs" eval 'soon names a base s1 s3 && names b && [ ! -e "$D/data/b.img.snapshots" ]'
 	ok "no change is lost" eval 'configure "$held" && reload && put 0 5 && snap a s4 && exact a s3 s4 2'
 
-	ok "a sweep" eval 'put 0 6 && sweep lost'
+	ok "a sweep" eval 'put 0 6 && sweep lost-at-stop'
 	hosts_stop
 	kill -TERM "$daemon"
-	ok "is cancelled by a stop" logs 'event=snapshot_failed lun=a snapshot=lost .*cancelled'
+	ok "is cancelled by a stop" logs 'event=snapshot_failed lun=a snapshot=lost-at-stop .*cancelled'
 	release
 	ok "which is clean" eval 'finish 0 && await_client && ! compgen -G "$A/lost*"'
 	ok "no change is lost" eval 'up && snap a s5 && exact a s4 s5 1'
