@@ -53,15 +53,15 @@ same() {
 	restore
 }
 same "no space" '/name: vms/s/}/, preallocate: on}/' "size: all of $D/m/vms.img is to be allocated"
-same "too large" '/name: vms/s/1G/20T/' "size: 20T, which is more than the file system of $D/m can hold"
-same "no space to grow" '/name: full/s/1M/1G/' "size: "
+same "too large" '/name: vms/s/size: 1G/size: 20T/' "size: 20T, which is more than the file system of $D/m can hold"
+same "no space to grow" '/name: full/s/size: 1M/size: 1G/' "size: "
 same "a device that has not grown" '/name: device/s/2M}/4M}/' "enlarge the device first"
 same "a file that takes no write" 's/readonly: on/readonly: off/' "path: $D/m/frozen.img cannot be written"
 hf lun resize full 1G
 ok "the growth counts against the free space" says 1 "is to be allocated, which takes 1023M"
 hf --json lun set vms preallocate=on
 ok "the error code stays" grep -q '"code": "backend"' "$out"
-edit '/name: vms/s/1G/20T/'
+edit '/name: vms/s/size: 1G/size: 20T/'
 hf reload --force
 ok "a size that cannot be had is refused even with --force" says 1 "LUN vms cannot grow"
 restore
@@ -91,7 +91,7 @@ set_up upgrade
 # ---- a growth that fails in spite of the check ---------------------------------------------------
 state() { hf --json status && json ".config_file.state == $1"; }
 chattr +a "$D/m/vms.img"
-edit '/name: vms/s/1G/2G/'
+edit '/name: vms/s/size: 1G/size: 2G/'
 hf reload
 ok "a reload whose disk has not grown fails" says 1 "LUN vms has not grown"
 ok "the status warns of the next start" state '"not_grown"'

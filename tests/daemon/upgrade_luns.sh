@@ -203,7 +203,7 @@ rm "$D/deleted.img"
 truncate -s 512K "$D/cut.img"
 set_up soon state_is cut shrunk
 truncate -s 1M "$D/cut.img" "$D/there.img"
-edit '/name: grows/s/1M/2M/; /name: prealloc/s/}/, preallocate: on}/; /name: removed/d; s/readonly: on/readonly: off/; s/here.img/there.img/'
+edit '/name: grows/s/size: 1M/size: 2M/; /name: prealloc/s/}/, preallocate: on}/; /name: removed/d; s/readonly: on/readonly: off/; s/here.img/there.img/'
 set_up covet "$D/prealloc.img"
 ok "an upgrade with edits" upgrade --force
 attention() { tell ask 0 "$1" $TUR; [ "$answer" = "$2" ]; }
@@ -240,7 +240,7 @@ tell register 0 5 0xa
 set_up upgrade	# so that the writer's name is stored
 before=$(writers)
 truncate -s 2M "$D/enlarged.img"
-edit '/name: \(both\|enlarged\)/s/1M/2M, preallocate: on/; /name: through/s/}/, write_cache: off}/
+edit '/name: \(both\|enlarged\)/s/size: 1M/size: 2M, preallocate: on/; /name: through/s/}/, write_cache: off}/
 	/name: serial/s/}/, serial: other}/; /name: plain/s/}/, reserve6: off}/
 	/name: left/s/left.img/right.img/; /name: right/s/right.img/left.img/
 	/name: offline/s/}/, online: off}/; /name: uuid/s/}/, uuid: 11111111-2222-4333-8444-555555555555}/'
