@@ -28,8 +28,11 @@ begin=$(now_ms)
 guest a "fails $write oflag=direct"
 timed "a write error reaches the program" $(($(now_ms) - begin)) 20000
 rm "$HF_RUN/run/broken"
+# Only this map: the witness's paths may have failed at its logout.
 guest a "paths_ready 2
-	dmesg | fails grep -i 'failing path'
+	map=\$(stat -Lc %Hr:%Lr /dev/mapper/mpatha)
+	test -d /sys/dev/block/\$map/dm
+	dmesg | fails grep -i \" \$map: failing path\"
 	$write oflag=direct status=none"
 server_stop
 say "done"
