@@ -11,11 +11,10 @@ from command import PROGRAMS, CommandTest, main
 from month_fixture import DAYS, Month
 from month_rules import beyond_limits, explained, regressions
 
-PREVIOUS_RELEASE, PREVIOUS_COMMIT = "0.5.0", "89ed5519"
-# The month must find these in that release. An upgrade does not end the first ones: its files keep their extent size hint.
-INHERITED_FAULTS = {"space per byte written to csv", "space per byte written to thin"}
-PREVIOUS_FAULTS = INHERITED_FAULTS | {"reactors without a data session", "sync calls per write to volume", "TASK SET FULL from csv",
-                                      "refused backup run"}
+PREVIOUS_RELEASE, PREVIOUS_COMMIT = "0.6.0", "c3be406a"
+# The counts that are known to exceed their limits in that release, which the month must find. An upgrade does not end the first ones.
+INHERITED_FAULTS = set()
+PREVIOUS_FAULTS = INHERITED_FAULTS | set()
 HALVES = DAYS[:len(DAYS) // 2], DAYS[len(DAYS) // 2:]
 
 
