@@ -124,7 +124,7 @@ struct tcmu_open tcmu_request_open(const struct backend_options *o)
 /* Only pages that are used take memory. */
 int tcmu_memory_new(void)
 {
-	int fd = memfd_create("holdfast-tcmu", MFD_CLOEXEC);
+	int fd = memfd_create(TCMU_MEMORY_NAME, MFD_CLOEXEC);
 
 	if (fd < 0 || !ftruncate(fd, (off_t)TCMU_SLOTS * TCMU_SLOT_SIZE))
 		return fd;

@@ -20,6 +20,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define TCMU_MEMORY_NAME "holdfast-tcmu" /* for memfd_create(2) */
+
 enum {
 	/* Rises with any change of requests, replies, slots or struct backing_chain. */
 	TCMU_PROTOCOL = 1,

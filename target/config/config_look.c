@@ -23,6 +23,7 @@
 #include "backends/file/file_cow.h"
 #include "backends/image.h"
 #include "backends/qemu_lock.h"
+#include "backends/tcmu/tcmu_wire.h"
 #include "target/base/sysfs.h"
 #include "target/config/config_check.h"
 
@@ -294,42 +295,88 @@ pid_t look_locked(const struct stat *st)
 	return found;
 }
 
-bool look_child(pid_t parent, pid_t process)
+/* Returns a descriptor of the process that has this name in /proc and passes the test, or -1. */
+static int find_fd(pid_t process, const char *name,
+		   bool (*test)(pid_t process, int fd, const struct stat *st),
+		   const struct stat *st)
 {
-	char path[32], line[32];
-
-	snprintf(path, sizeof(path), "/proc/%d/status", (int)process);
-	return parent && file_line(path, "PPid:", line, sizeof(line)) &&
-	       strtol(line, NULL, 10) == parent;
-}
-
-int look_deleted(pid_t process, const char *path, dev_t *device)
-{
-	char fds[32], link[PATH_MAX + 16], was[PATH_MAX + 16], *dir = path_dir(path);
-	char *real = realpath(dir, NULL);
-	const char *name = strrchr(path, '/');
+	char fds[32], link[PATH_MAX + 16];
 	const struct dirent *e;
-	struct stat st;
 	int found = -1;
 	DIR *d;
 
 	snprintf(fds, sizeof(fds), "/proc/%d/fd", (int)process);
-	snprintf(was, sizeof(was), "%s/%s (deleted)", real ? real : dir, name ? name + 1 : path);
-	free(real);
-	free(dir);
 	d = opendir(fds);
 	while (d && found < 0 && (e = readdir(d))) {
 		ssize_t n = readlinkat(dirfd(d), e->d_name, link, sizeof(link) - 1);
 
 		link[n > 0 ? n : 0] = '\0';
-		if (strcmp(link, was) != 0)
-			continue;
-		found = atoi(e->d_name);
-		if (!fstatat(dirfd(d), e->d_name, &st, 0) && S_ISBLK(st.st_mode))
-			*device = st.st_rdev;
+		if (!strcmp(link, name) && (!test || test(process, atoi(e->d_name), st)))
+			found = atoi(e->d_name);
 	}
 	if (d)
 		closedir(d);
+	return found;
+}
+
+static bool stat_fd(pid_t process, int fd, struct stat *st)
+{
+	char path[48];
+
+	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)process, fd);
+	return !stat(path, st);
+}
+
+static bool is_file(pid_t process, int fd, const struct stat *st)
+{
+	struct stat its;
+
+	return stat_fd(process, fd, &its) && its.st_dev == st->st_dev && its.st_ino == st->st_ino;
+}
+
+static bool is_locked_file(pid_t process, int fd, const struct stat *st)
+{
+	char path[48], line[128];
+
+	snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)process, fd);
+	return file_line(path, "lock:", line, sizeof(line)) && is_file(process, fd, st);
+}
+
+bool look_holds_lock(pid_t process, const char *path, const struct stat *st)
+{
+	char real[PATH_MAX];
+
+	return realpath(path, real) && find_fd(process, real, is_locked_file, st) >= 0;
+}
+
+bool look_is_plugin(pid_t daemon, pid_t process)
+{
+	char path[32], line[32];
+	struct stat memory;
+
+	snprintf(path, sizeof(path), "/proc/%d/status", (int)process);
+	if (!daemon || !file_line(path, "PPid:", line, sizeof(line)))
+		return false;
+	/* After an upgrade into a new process it is no child, but they still share its buffers. */
+	return strtol(line, NULL, 10) == daemon ||
+	       (stat_fd(process, TCMU_FD_MEMORY, &memory) &&
+		find_fd(daemon, "/memfd:" TCMU_MEMORY_NAME " (deleted)", is_file, &memory) >= 0);
+}
+
+int look_deleted(pid_t process, const char *path, dev_t *device)
+{
+	char was[PATH_MAX + 16], *dir = path_dir(path);
+	char *real = realpath(dir, NULL);
+	const char *name = strrchr(path, '/');
+	struct stat st;
+	int found;
+
+	snprintf(was, sizeof(was), "%s/%s (deleted)", real ? real : dir, name ? name + 1 : path);
+	free(real);
+	free(dir);
+	found = find_fd(process, was, NULL, NULL);
+	if (found >= 0 && stat_fd(process, found, &st) && S_ISBLK(st.st_mode))
+		*device = st.st_rdev;
 	return found;
 }
 

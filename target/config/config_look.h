@@ -44,10 +44,12 @@ bool look_snapshots_are_copies(const struct config_lun *l);
 /* Returns errno if this process cannot create snapshots in dir, or 0; also for NULL. May hang. */
 int look_snapshots_dir(const char *dir);
 
-/* Returns the process that has a lock on the file, or 0 if none is known. */
+/* Returns the process that took a lock on the file, or 0 if none is known. It may have ended. */
 pid_t look_locked(const struct stat *st);
-/* Whether `parent` has started `process`. False if either is 0. */
-bool look_child(pid_t parent, pid_t process);
+/* Whether the process has a lock on the file `st` at path, also an inherited one. May hang. */
+bool look_holds_lock(pid_t process, const char *path, const struct stat *st);
+/* Whether the process runs a plugin for this daemon. False if either is 0. */
+bool look_is_plugin(pid_t daemon, pid_t process);
 /*
  * Whether a process has a file open that was deleted and had this path. Returns its descriptor
  * there, or -1. If it was the node of a block device, *device gets its number.

@@ -250,6 +250,9 @@ static void lun_file_found(struct disk_check *d, const char *target, const struc
 	    device_name_is_unstable(l->path, f->st.st_rdev, advice, sizeof(advice)))
 		warning(d, "path", "%s", advice);
 	by = look_locked(&f->st);
+	if (by != d->daemon && (by || f->qemu || f->claimed) &&
+	    look_holds_lock(d->daemon, l->path, &f->st))
+		by = d->daemon;
 	if (f->qemu && !by)
 		warning(d, "path",
 			"%s is locked by QEMU or one of its tools: it is served as soon as that "
@@ -379,7 +382,7 @@ static struct backing_chain *plugin_image(struct disk_check *d, const struct con
 		free(chain);
 		return NULL;
 	}
-	if (opened.locked && !look_child(d->daemon, look_locked(&f->st)))
+	if (opened.locked && !look_is_plugin(d->daemon, look_locked(&f->st)))
 		warning(d, "config",
 			"%s is used by another process: it is served as soon as that process "
 			"releases the lock",

@@ -181,9 +181,12 @@ static int socket_bind(struct control_socket *s)
 static bool socket_take(struct control_socket *s)
 {
 	s->listen_fd = inherit_take("control");
-	if (s->listen_fd >= 0)
-		s->lock_fd = inherit_take("control lock");
-	return s->listen_fd >= 0;
+	if (s->listen_fd < 0)
+		return false;
+	s->lock_fd = inherit_take("control lock");
+	/* SO_PEERCRED gives clients the last caller of listen(), and this may be a new process. */
+	(void)listen(s->listen_fd, BACKLOG);
+	return true;
 }
 
 void control_socket_give(const struct control_socket *s)

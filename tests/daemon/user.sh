@@ -79,10 +79,6 @@ for round in first second; do
 	ok "keeps the user and the capability" threads_have $NICE
 done
 ok "and the witness's priority" soon lanes_raised 3
-# After an upgrade in a new process, --check would take the daemon's later locks for those of another one.
-set_up finish TERM
-set_up clean_log
-set_up start "$conf"
 
 hf lun add "$IQN:data" new path=new.img size=8M
 ok "lun add" test $rc = 0

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`holdfastd --check` beside a daemon that an upgrade has moved to a new process."""
+import fcntl
+import os
+import subprocess
+
+from command import HANG_S, PROGRAMS, CommandTest, main, soon
+from injector import HOLD, Injector
+
+
+class NewProcess(CommandTest):
+    def make_daemon(self, environment=()):
+        self.injector = Injector(self.dir / "faults")
+        super().make_daemon(self.injector.environment)
+
+    def upgrade(self):
+        old, journal = self.daemon.process.pid, self.dir / "state/events.0"
+        soon(lambda: journal.exists() and '"start"' in journal.read_text())
+        self.injector.arm(HOLD, 1, "pwrite events.")
+        self.text("lun", "set", "disk", "iops=1000")
+        soon(self.injector.hit)
+        new = self.json("upgrade")["pid"]
+        self.assertNotEqual(new, old)
+        self.assertEqual(self.daemon.process.pid, new)
+        self.await_luns()
+        return new
+
+    def check(self):
+        return subprocess.run([PROGRAMS / "holdfastd", "--check", "--config", self.config], capture_output=True, text=True,
+                              timeout=HANG_S, check=False).stderr
+
+    def add(self, name, *keys):
+        self.text("lun", "add", "kvm", name, *keys, "--force")
+        self.await_luns()
+
+    def image(self, name):
+        path = self.dir / f"{name}.qcow2"
+        subprocess.run(["qemu-img", "create", "-q", "-f", "qcow2", path, "1M"], check=True)
+        return "backend=tcmu", "handler=qcow", f"config={path}"
+
+    def lock(self, name):
+        fcntl.flock(self.enterContext(open(self.dir / name, "rb")), fcntl.LOCK_EX)
+
+    def test_its_own_locks(self):
+        (self.dir / "link").symlink_to(".")
+        self.add("linked", f"path={self.dir}/link/linked.img", "size=1M")
+        self.add("old-image", *self.image("old"))
+        self.upgrade()
+        self.add("new", "size=1M")
+        self.add("new-image", *self.image("new"))
+        self.assertEqual({lun["state"] for lun in self.luns().values()}, {"ready"})
+        self.assertNotRegex(self.check(), "lock")
+
+    def test_the_locks_of_others(self):
+        self.upgrade()
+        keys = self.image("foreign")
+        (self.dir / "foreign.img").write_bytes(bytes(1 << 20))
+        self.lock("foreign.img")
+        self.lock("foreign.qcow2")
+        self.add("file", f"path={self.dir}/foreign.img")
+        self.add("image", *keys)
+        self.assertRegex(self.check(), f"foreign.img is locked by process {os.getpid()}:.*\n.*foreign.qcow2 is used by another process")
+
+    def test_a_deleted_disk_can_be_rescued(self):
+        new = self.upgrade()
+        (self.dir / "disk.img").unlink()
+        self.assertRegex(self.check(), f"deleted while it is served.* /proc/{new}/fd/")
+
+
+main()
