@@ -27,8 +27,6 @@
 #include "target/base/sysfs.h"
 #include "target/config/config_check.h"
 
-enum { ANSWER_MS = 3000 };
-
 struct asked {
 	struct look found;
 	const char *path;
@@ -184,7 +182,7 @@ void look_here(const struct config_lun *l, struct look *out)
 	*out = a.found;
 }
 
-bool look_at(const struct config_lun *l, struct look *out)
+static bool look_within(const struct config_lun *l, int ms, struct look *out)
 {
 	struct asked a = asked_about(l);
 	int fds[2] = { -1, -1 };
@@ -201,7 +199,7 @@ bool look_at(const struct config_lun *l, struct look *out)
 	if (pid < 0) {
 		look_all(&a);
 	} else {
-		answers = poll(&p, 1, ANSWER_MS) == 1 &&
+		answers = poll(&p, 1, ms) == 1 &&
 			  read(fds[0], &a.found, sizeof(a.found)) == sizeof(a.found);
 		if (!answers) /* or each poll of the console would leave one behind */
 			kill(pid, SIGKILL);
@@ -212,6 +210,21 @@ bool look_at(const struct config_lun *l, struct look *out)
 	free(a.dir);
 	*out = a.found;
 	return answers;
+}
+
+bool look_at(const struct config_lun *l, struct look *out)
+{
+	return look_within(l, LOOK_MS, out);
+}
+
+bool look_answers(const char *path, int ms)
+{
+	char *below = path_join(path, ".holdfast-none"); /* so that no disk is opened */
+	struct look f;
+	const bool does = look_within(&(const struct config_lun){ .path = below }, ms, &f);
+
+	free(below);
+	return does;
 }
 
 /* A file without a name, at path or else in its parent. */

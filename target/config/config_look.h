@@ -35,7 +35,15 @@ struct look {
 	uint64_t space; /* free bytes that we may use; UINT64_MAX: unknown */
 };
 
-/* Returns false if the file system does not answer within 3 s. Main thread. */
+enum {
+	LOOK_MS = 3000,
+	LOOK_REFUSE_MS = 10000, /* before a change is refused: a drive may have to spin up */
+};
+#define LOOK_NO_ANSWER_TEXT "the file system of %s does not answer"
+
+/* Whether the file system of path, which need not exist, answers within `ms`. Not in the daemon. */
+bool look_answers(const char *path, int ms);
+/* Returns false if the file system does not answer within LOOK_MS. Main thread. */
 bool look_at(const struct config_lun *l, struct look *out);
 /* The same in the calling thread, which may hang. */
 void look_here(const struct config_lun *l, struct look *out);

@@ -249,6 +249,34 @@ class Running(NewServer):
         soon(lambda: [warning["kind"] for warning in self.json("status")["store_warnings"]] == ["store_too_small"])
 
 
+class BackupDestination(NewServer):
+    def setUp(self):
+        super().setUp()
+        self.serve("--disk=vms=1M")
+
+    def partition(self, n, index):
+        path = self.drives.add_partition(n, index)
+        run("mkfs.ext4", "-q", path)
+        return self.drives.mount(self.dir / f"{n}-{index}", path)
+
+    def warning(self, luns, point):
+        """Of a preview, for which the directory does not exist yet."""
+        done = self.holdfast("backup", "add", "job", f"luns={luns}", f"to={point}/new backups", "--dry-run")
+        self.assertEqual(done.status, 0, done)
+        return done.err
+
+    def test_warnings(self):
+        own, beside, apart = self.partition(0, 1), self.partition(0, 2), self.partition(1, 1)
+        self.text("lun", "add", "data", "thin", f"path={own}/holdfast/", "size=1M")
+        self.text("lun", "add", "data", "raw", f"path={self.drives.add_partition(0, 3)}", "online=off")
+        self.text("lun", "add", "data", "absent", "path=/not mounted/absent.img", "online=off")
+        self.assertEqual(self.warning("vms,thin,raw,absent", apart), "")
+        self.assertIn("on the file system of LUN thin", self.warning("raw,thin", own))
+        for lun in "thin", "raw":
+            self.assertIn(f"shares a drive with LUN {lun}", self.warning(f"vms,{lun}", beside))
+        self.assertRegex(self.warning("absent,thin", "/not mounted"), "on the system disk.*Is a mount missing")
+
+
 class RootFileSystem(CommandTest):
     """The daemon's root file system has 100M, and otherwise the same directories."""
     SMALL_ROOT = """mount -t tmpfs -o size=100M,mode=755 tmpfs /mnt

@@ -62,10 +62,10 @@ class Drives:
         self.test.addCleanup(run, "umount", "--no-mtab", "--lazy", point)
         return point
 
-    def add_partition(self, n):
+    def add_partition(self, n, index=1):
         """Only the kernel knows of it, until the drive is detached."""
-        run("addpart", self.paths[n], "1", "2048", "8192")
-        path = f"{self.paths[n]}p1"
+        run("addpart", self.paths[n], str(index), str(2048 + (index - 1) * 8192), "8192")
+        path = f"{self.paths[n]}p{index}"
         number = pathlib.Path("/sys/class/block", os.path.basename(path), "dev").read_text()
         os.mknod(self.root / path[1:], stat.S_IFBLK | 0o600, os.makedev(*map(int, number.split(":"))))
         return path

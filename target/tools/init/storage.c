@@ -7,10 +7,12 @@
 #include <mntent.h>
 #include <stdlib.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "target/base/json.h"
 #include "target/base/size_text.h"
 #include "target/base/sysfs.h"
+#include "target/config/config_backup.h"
 #include "target/config/config_check.h"
 #include "target/config/config_look.h"
 #include "target/state/device_id.h"
@@ -96,12 +98,7 @@ static bool is_on_system_disk(dev_t dev)
 
 bool storage_answers(const char *path)
 {
-	char *below = path_join(path, ".holdfast-none"); /* so that no disk is opened */
-	struct look f;
-	const bool does = look_at(&(const struct config_lun){ .path = below }, &f);
-
-	free(below);
-	return does;
+	return look_answers(path, LOOK_MS);
 }
 
 bool storage_is_proposed(const char *dir)
@@ -170,6 +167,53 @@ void storage_warn(json_t *warnings, const char *subject, const char *path, uint6
 			warn_of_space(warnings, subject, real, &st, size);
 	}
 	free(real);
+}
+
+/* The device at path, or that of the file system on which path is or will be. 0: unknown. */
+static dev_t device_holding(const char *path)
+{
+	char *real = existing_part(path);
+	const dev_t dev = real ? device_at(real) ?: device_below(real) : 0;
+
+	free(real);
+	return dev;
+}
+
+json_t *storage_backup_warning(const struct config *c, const struct config_backup *b)
+{
+	const char *on_same_drive = NULL;
+	dev_t to;
+
+	if (!look_answers(b->to, LOOK_REFUSE_MS))
+		return json_sprintf(LOOK_NO_ANSWER_TEXT, b->to);
+	to = device_holding(b->to);
+	for (unsigned i = 0; to && i < b->nluns; i++) {
+		const char *path = config_lun_named(c, b->luns[i])->path;
+		dev_t disk;
+
+		if (path && !look_answers(path, LOOK_REFUSE_MS))
+			return json_sprintf(LOOK_NO_ANSWER_TEXT, path);
+		disk = path && !access(path, F_OK) ? device_holding(path) : 0;
+		if (disk == to)
+			return json_sprintf("%s is on the file system of LUN %s, so its backups "
+					    "can fill that, and are lost with it. Is a mount "
+					    "missing?",
+					    b->to, b->luns[i]);
+		if (!on_same_drive && device_shares_disk(to, disk))
+			on_same_drive = b->luns[i];
+	}
+	if (on_same_drive)
+		return json_sprintf("%s shares a drive with LUN %s, so its backups are lost with "
+				    "that drive",
+				    b->to, on_same_drive);
+	if (is_on_system_disk(to))
+		return json_sprintf("%s is on the system disk, so its backups are lost with the "
+				    "server's operating system%s",
+				    b->to,
+				    to == device_below("/")
+					    ? ", and can use up its space. Is a mount missing?"
+					    : "");
+	return NULL;
 }
 
 /* ---- the list -------------------------------------------------------------------------------- */

@@ -25,4 +25,10 @@ bool storage_is_proposed(const char *dir);
  */
 void storage_warn(json_t *warnings, const char *subject, const char *path, uint64_t size);
 
+/*
+ * Returns the main reason against the destination of b, a directory of this server that need not
+ * exist, as a new string; or NULL. This one does not hang.
+ */
+json_t *storage_backup_warning(const struct config *c, const struct config_backup *b);
+
 #endif

@@ -8,6 +8,7 @@
 
 #include "target/base/json.h"
 #include "target/config/config_diff.h"
+#include "target/config/config_look.h"
 #include "target/config/config_read.h"
 #include "target/config/config_shared.h"
 #include "target/state/state_io.h"
@@ -39,10 +40,19 @@ static void check_key(void *txn, const struct schema_key *k)
 		txn_note_add(txn, "needs a restart of holdfast-api: api");
 }
 
+/* A lookup that hung would keep the configuration locked. False after any error of t. */
+static bool check_answers(struct txn *t, const char *key, const char *path)
+{
+	return !t->error.kind &&
+	       (look_answers(path, LOOK_REFUSE_MS) ||
+		txn_fail_field(&t->error, TXN_FILE, key, "%s: " LOOK_NO_ANSWER_TEXT, key, path));
+}
+
 static void check_moved(struct txn *t, const char *lun, const char *from, const char *to)
 {
-	const bool leaves = from && to && strcmp(from, to) != 0 && state_lookup(to);
-	const int err = leaves ? state_lookup(from) : -ENOENT;
+	const bool leaves = from && to && strcmp(from, to) != 0 &&
+			    check_answers(t, "data_dir", to) && state_lookup(to);
+	const int err = leaves && check_answers(t, "data_dir", from) ? state_lookup(from) : -ENOENT;
 
 	if (err && err != -ENOENT && err != -ENOTDIR)
 		txn_fail_advice(&t->error, TXN_FILE, "give the LUN an absolute path first",
@@ -54,11 +64,20 @@ static void check_moved(struct txn *t, const char *lun, const char *from, const 
 			"data_dir: LUN %s would lose %s", lun, from);
 }
 
+/* The snapshots of a device are in data_dir. */
+static bool may_be_device(const char *path)
+{
+	struct stat st;
+
+	return !look_answers(path, LOOK_REFUSE_MS) || stat(path, &st) || S_ISBLK(st.st_mode);
+}
+
 static void check_data_dir(struct txn *t, const struct config *before, const struct config *after)
 {
 	bool used = false;
-	struct stat st;
 
+	if (!check_answers(t, "data_dir", after->data_dir))
+		return;
 	for (unsigned i = 0; i < before->ntargets; i++) {
 		for (unsigned k = 0; k < before->targets[i].nluns; k++) {
 			const struct config_lun *was = &before->targets[i].luns[k],
@@ -66,8 +85,8 @@ static void check_data_dir(struct txn *t, const struct config *before, const str
 
 			check_moved(t, was->name, was->path, is->path);
 			check_moved(t, was->name, was->snapshots.dir, is->snapshots.dir);
-			used |= was->path && (strcmp(was->path, is->path) != 0 ||
-					      stat(was->path, &st) || S_ISBLK(st.st_mode));
+			if (!used && was->path)
+				used = strcmp(was->path, is->path) != 0 || may_be_device(was->path);
 		}
 	}
 	if (used)
@@ -105,7 +124,8 @@ static void check_listener(struct txn *t, const struct config_portal *was,
 
 static void check_ca_file(struct txn *t, const char *was, const char *is)
 {
-	if (is && strcmp(is, was ?: "") != 0 && access(is, F_OK))
+	if (is && strcmp(is, was ?: "") != 0 && check_answers(t, "notifications.ca_file", is) &&
+	    access(is, F_OK))
 		txn_confirm(t, is, "without this file, no alert can be sent with TLS",
 			    "add --force if it comes later");
 }

@@ -9,6 +9,7 @@
 #include "target/base/size_text.h"
 #include "target/config/config_backup.h"
 #include "target/config/config_check.h"
+#include "target/config/config_look.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
@@ -35,7 +36,7 @@ bool txn_may_come_later(struct txn *t)
 		const struct config_lun *l = at < 0 ? NULL : &cfg->targets[i].luns[at];
 		char *dir = l && l->path ? path_dir(l->path) : NULL;
 
-		if (dir)
+		if (dir && look_answers(l->path, LOOK_MS))
 			may = access(l->path, F_OK) &&
 			      (!l->size || dir_of_devices(dir) || access(dir, F_OK));
 		free(dir);

@@ -3,11 +3,11 @@
 
 #include <pwd.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "target/base/json.h"
 #include "target/config/config_backup.h"
+#include "target/config/config_look.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
 #include "target/repository/mounts.h"
@@ -17,6 +17,7 @@
 #include "target/tools/cli/commands/cli_job.h"
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/terminal/cli_table.h"
+#include "target/tools/init/storage.h"
 #include "target/tools/txn/restore.h"
 #include "target/tools/txn/txn_edit.h"
 #include "target/user/access.h"
@@ -87,6 +88,11 @@ static bool check_destination(const struct cli_args *a, const char *to, const st
 	char *problem = NULL, point[PATH_MAX];
 	json_t *output;
 
+	if (*to == '/' && !look_answers(to, LOOK_REFUSE_MS)) {
+		if (!a->force)
+			cli_fail(TXN_REFUSED, LOOK_NO_ANSWER_TEXT, to);
+		return a->force;
+	}
 	if (*to == '/' && mount_check(to, point) == MOUNT_MISSING) {
 		if (!a->force)
 			cli_fail(TXN_REFUSED, MOUNT_MISSING_TEXT, point);
@@ -138,23 +144,14 @@ static bool check_job(const struct cli_args *a, const struct config_backup *b, c
 	return false;
 }
 
-static void warn_of_same_file_system(const struct config *cfg, const char *job)
+static void warn_of_destination(const struct config *cfg, const char *job)
 {
 	const struct config_backup *b = cfg ? config_backup_named(cfg, job) : NULL;
-	struct stat to, disk;
+	json_t *warning = b && *b->to == '/' ? storage_backup_warning(cfg, b) : NULL;
 
-	if (!b || *b->to != '/' || stat(b->to, &to))
-		return;
-	for (unsigned i = 0; i < b->nluns; i++) {
-		const char *path = config_lun_named(cfg, b->luns[i])->path;
-
-		if (path && !stat(path, &disk) && disk.st_dev == to.st_dev) {
-			cli_notice("warning: %s is on the file system of LUN %s, so its backups "
-				   "can fill that, and are lost with it. Is a mount missing?",
-				   b->to, b->luns[i]);
-			return;
-		}
-	}
+	if (warning)
+		cli_notice("warning: %s", json_string_value(warning));
+	json_decref(warning);
 }
 
 static int edit_job(const struct cli_args *a,
@@ -191,7 +188,7 @@ static int edit_job(const struct cli_args *a,
 		return EXIT_REFUSED;
 	}
 	if (to)
-		warn_of_same_file_system(cfg, a->v[0]);
+		warn_of_destination(cfg, a->v[0]);
 	config_free(cfg);
 	return CLI_TXN(&t, a, op(&t, a->v[0], keys, nkeys));
 }
