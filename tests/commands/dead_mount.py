@@ -65,6 +65,7 @@ class Backups(DeadMount):
         self.assertIn(f"{self.dead} does not answer", done.err)
 
     def test_a_disk(self):
+        self.text("lun", "add", "kvm", "absent", f"path={self.dir}/absent.img", "online=off")  # the first one answers
         self.add_offline(self.dead)
         mount_dead(self, self.dead)
         done = self.holdfast("backup", "add", "job", "targets=kvm", "exclude=disk", f"to={self.dir}/backups", "--dry-run")

@@ -61,6 +61,14 @@ class NewProcess(CommandTest):
         self.add("image", *keys)
         self.assertRegex(self.check(), f"foreign.img is locked by process {os.getpid()}:.*\n.*foreign.qcow2 is used by another process")
 
+    def test_an_open_file_is_not_a_lock(self):
+        """Each attempt to lock a disk opens it for a moment. As standard input it stays open."""
+        self.end_daemon()
+        self.lock("disk.img")
+        super().make_daemon(["sh", "-c", 'exec "$@" < "$0"', self.dir / "disk.img"])
+        self.start_daemon()
+        self.assertIn(f"disk.img is locked by process {os.getpid()}:", self.check())
+
     def test_a_deleted_disk_can_be_rescued(self):
         new = self.upgrade()
         (self.dir / "disk.img").unlink()

@@ -7,7 +7,7 @@ import shutil
 import struct
 from unittest import mock
 
-from command import IQN, ISCSI_PORT, CommandTest, main, soon
+from command import IQN, ISCSI_PORT, PROGRAMS, CommandTest, main, soon
 from storage_fixture import Drives, mount_dead, run
 
 LINK = "/dev/disk/by-id/wwn-0"
@@ -275,6 +275,34 @@ class BackupDestination(NewServer):
         for lun in "thin", "raw":
             self.assertIn(f"shares a drive with LUN {lun}", self.warning(f"vms,{lun}", beside))
         self.assertRegex(self.warning("absent,thin", "/not mounted"), "on the system disk.*Is a mount missing")
+
+    def test_subvolumes_are_one_file_system(self):
+        top = self.file_system("mkfs.btrfs")
+        run("btrfs", "subvolume", "create", top / "backups")
+        self.text("lun", "add", "data", "thin", f"path={top}/holdfast/", "size=1M")
+        self.assertIn("on the file system of LUN thin", self.warning("thin", top / "backups"))
+
+    def test_another_partition_of_the_system_disk(self):
+        root, beside = self.partition(0, 1), self.partition(0, 2)
+        in_root = 'for d in /*/; do mkdir -p "$0$d"; mount --no-mtab --rbind "$d" "$0$d"; done; exec chroot "$0" "$@" 2>&1'
+        text = run("unshare", "--mount", "sh", "-ec", in_root, root, PROGRAMS / self.CLI, "--socket", self.socket,
+                   "backup", "add", "job", "luns=vms", f"to={beside}", "--dry-run")
+        self.assertRegex(text, "on the system disk.*operating system\n")
+
+    def test_another_server(self):
+        done = self.holdfast("backup", "add", "job", "luns=vms", "to=backup@127.0.0.1:/backups", "--dry-run")
+        self.assertEqual((done.status, done.err), (0, ""))
+
+
+class DataDirectory(NewServer):
+    def test_it_has_the_snapshots_of_a_device(self):
+        self.config.parent.mkdir()
+        self.write_configuration()
+        self.make_daemon()
+        self.start_daemon()
+        self.text("config", "set", f"data_dir={self.dir}/first")
+        self.text("lun", "add", "kvm", "raw", f"path={LINK}", "online=off")
+        self.assertIn("are not moved", self.refused(1, "needs_force", "config", "set", f"data_dir={self.dir}/second"))
 
 
 class RootFileSystem(CommandTest):
