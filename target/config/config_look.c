@@ -355,11 +355,23 @@ static bool is_locked_file(pid_t process, int fd, const struct stat *st)
 	return file_line(path, "lock:", line, sizeof(line)) && is_file(process, fd, st);
 }
 
-bool look_holds_lock(pid_t process, const char *path, const struct stat *st)
+static bool has_ended(pid_t process)
 {
-	char real[PATH_MAX];
+	char path[32], line[32];
 
-	return realpath(path, real) && find_fd(process, real, is_locked_file, st) >= 0;
+	snprintf(path, sizeof(path), "/proc/%d/status", (int)process);
+	return !file_line(path, "State:", line, sizeof(line)) || strchr(line, 'Z');
+}
+
+bool look_inherited_lock(pid_t daemon, pid_t taker, const char *path, const struct stat *st)
+{
+	char program[32], real[PATH_MAX];
+
+	/* Only root sees the descriptors of a daemon that has a capability. */
+	snprintf(program, sizeof(program), "/proc/%d/exe", (int)daemon);
+	if (readlink(program, real, sizeof(real)) < 0)
+		return errno == EACCES && taker && has_ended(taker);
+	return realpath(path, real) && find_fd(daemon, real, is_locked_file, st) >= 0;
 }
 
 bool look_is_plugin(pid_t daemon, pid_t process)

@@ -41,7 +41,10 @@ enum {
 };
 #define LOOK_NO_ANSWER_TEXT "the file system of %s does not answer"
 
-/* Whether the file system of path, which need not exist, answers within `ms`. Not in the daemon. */
+/*
+ * Whether the file system of path, which need not exist, answers within `ms`. If not, a child
+ * process remains, which a program that keeps running must reap. Any thread; not in the daemon.
+ */
 bool look_answers(const char *path, int ms);
 /* Returns false if the file system does not answer within LOOK_MS. Main thread. */
 bool look_at(const struct config_lun *l, struct look *out);
@@ -54,8 +57,11 @@ int look_snapshots_dir(const char *dir);
 
 /* Returns the process that took a lock on the file, or 0 if none is known. It may have ended. */
 pid_t look_locked(const struct stat *st);
-/* Whether the process has a lock on the file `st` at path, also an inherited one. May hang. */
-bool look_holds_lock(pid_t process, const char *path, const struct stat *st);
+/*
+ * Whether the daemon has a lock on the file `st` at path, although look_locked() returns `taker`.
+ * Either process may be 0. May hang.
+ */
+bool look_inherited_lock(pid_t daemon, pid_t taker, const char *path, const struct stat *st);
 /* Whether the process runs a plugin for this daemon. False if either is 0. */
 bool look_is_plugin(pid_t daemon, pid_t process);
 /*

@@ -251,7 +251,7 @@ static void lun_file_found(struct disk_check *d, const char *target, const struc
 		warning(d, "path", "%s", advice);
 	by = look_locked(&f->st);
 	if (by != d->daemon && (by || f->qemu || f->claimed) &&
-	    look_holds_lock(d->daemon, l->path, &f->st))
+	    look_inherited_lock(d->daemon, by, l->path, &f->st))
 		by = d->daemon;
 	if (f->qemu && !by)
 		warning(d, "path",

@@ -2,16 +2,20 @@
 """`holdfastd --check` beside a daemon that an upgrade has moved to a new process."""
 import fcntl
 import os
+import re
+import shutil
 import subprocess
 
 from command import HANG_S, PROGRAMS, CommandTest, main, soon
 from injector import HOLD, Injector
+from storage import NewServer
 
 
-class NewProcess(CommandTest):
+class Upgraded(CommandTest):
     def make_daemon(self, environment=()):
         self.injector = Injector(self.dir / "faults")
-        super().make_daemon(self.injector.environment)
+        (self.dir / "faults").chmod(0o666)
+        super().make_daemon([*self.injector.environment, *environment])
 
     def upgrade(self):
         old, journal = self.daemon.process.pid, self.dir / "state/events.0"
@@ -25,8 +29,8 @@ class NewProcess(CommandTest):
         self.await_luns()
         return new
 
-    def check(self):
-        return subprocess.run([PROGRAMS / "holdfastd", "--check", "--config", self.config], capture_output=True, text=True,
+    def check(self, *wrapper):
+        return subprocess.run([*wrapper, PROGRAMS / self.DAEMON, "--check", "--config", self.config], capture_output=True, text=True,
                               timeout=HANG_S, check=False).stderr
 
     def add(self, name, *keys):
@@ -41,6 +45,8 @@ class NewProcess(CommandTest):
     def lock(self, name):
         fcntl.flock(self.enterContext(open(self.dir / name, "rb")), fcntl.LOCK_EX)
 
+
+class NewProcess(Upgraded):
     def test_its_own_locks(self):
         (self.dir / "link").symlink_to(".")
         self.add("linked", f"path={self.dir}/link/linked.img", "size=1M")
@@ -49,7 +55,7 @@ class NewProcess(CommandTest):
         self.add("new", "size=1M")
         self.add("new-image", *self.image("new"))
         self.assertEqual({lun["state"] for lun in self.luns().values()}, {"ready"})
-        self.assertNotRegex(self.check(), "lock")
+        self.assertNotRegex(self.check(), "is locked|is used")
 
     def test_the_locks_of_others(self):
         self.upgrade()
@@ -65,7 +71,7 @@ class NewProcess(CommandTest):
         """Each attempt to lock a disk opens it for a moment. As standard input it stays open."""
         self.end_daemon()
         self.lock("disk.img")
-        super().make_daemon(["sh", "-c", 'exec "$@" < "$0"', self.dir / "disk.img"])
+        self.make_daemon(["sh", "-c", 'exec "$@" < "$0"', self.dir / "disk.img"])
         self.start_daemon()
         self.assertIn(f"disk.img is locked by process {os.getpid()}:", self.check())
 
@@ -73,6 +79,20 @@ class NewProcess(CommandTest):
         new = self.upgrade()
         (self.dir / "disk.img").unlink()
         self.assertRegex(self.check(), f"deleted while it is served.* /proc/{new}/fd/")
+
+
+class DaemonsUser(Upgraded, NewServer):
+    def test_locks(self):
+        """That user cannot see the daemon's descriptors."""
+        self.DAEMON = shutil.copy(PROGRAMS / self.DAEMON, self.dir)  # where it can reach it
+        self.serve("--disk=disk=1M")
+        self.upgrade()
+        (self.dir / "foreign.img").write_bytes(bytes(1 << 20))
+        (self.dir / "foreign.img").chmod(0o666)
+        self.lock("foreign.img")
+        self.text("lun", "add", "data", "file", f"path={self.dir}/foreign.img", "--force")
+        for wrapper in [], ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]:
+            self.assertEqual(re.findall(r"(\w+).img is locked", self.check(*wrapper)), ["foreign"], wrapper)
 
 
 main()
