@@ -427,7 +427,7 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 *backup add* _NAME_ _KEY_=_VALUE_..., *backup set* _BACKUP_ _KEY_=_VALUE_..., *backup remove* _BACKUP_
 	Change the section *backups* of the configuration. A new destination must be writable, unless
 	*--force* is given. A new job gets *secrets=on* by default. Removing a job keeps its versions.
-	A directory on the system disk, or on a drive of one of the job's LUNs, gets a warning.
+	A directory in memory, on the system disk, or on a drive of one of the job's LUNs, gets a warning.
 
 *backup run* [*--force*] [*--no-wait*] _BACKUP_
 	Runs a job now, after any other run of its LUNs. *--no-wait* exits after the instant.

@@ -168,7 +168,7 @@ class Mounts(JobTest):
         self.assertEqual((list(share.iterdir()), self.warnings()), ([], ["failed"]))
         self.mount(share, "8M")
         self.backup()
-        self.assertEqual(self.holdfast("backup", "set", "job", f"to={self.to}").err, "")
+        self.assertRegex(self.holdfast("backup", "set", "job", f"to={self.to}").err, "^.* is in memory, .*$")
         self.assertIn("on the file system of LUN disk", self.holdfast("backup", "set", "job", f"to={share}2").err)
         self.backup()
         self.assertEqual(self.warnings(), [])

@@ -1,6 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Commands that meet a file system that never answers: they end, and so release the lock of the configuration."""
-from command import CommandTest, main
+import contextlib
+import pathlib
+import types
+
+import fixture
+from command import IQN, CommandTest, main, soon
 from storage_fixture import mount_dead
 
 
@@ -37,6 +42,12 @@ class Settings(DeadMount):
         for key in "data_dir", "notifications.ca_file":
             self.assertEqual(self.is_refused("file", "config", "set", f"{key}={self.dead}/new").json()["error"]["field"], key)
 
+    def test_secret_files(self):
+        mount_dead(self, self.dead)
+        self.is_refused("file", "config", "set", "discovery_auth.user=u", f"discovery_auth.secret_file={self.dead}/secret")
+        self.is_refused("file", "host", "add", "c", f"initiators={IQN}:c", "auth.user=u", f"auth.secret_file={self.dead}/secret")
+        self.text("lun", "set", "disk", "iops=1000")
+
     def test_the_disks_that_would_move(self):
         self.text("config", "set", f"data_dir={self.dead}")
         self.add_offline(".")
@@ -71,6 +82,21 @@ class Backups(DeadMount):
         done = self.holdfast("backup", "add", "job", "targets=kvm", "exclude=disk", f"to={self.dir}/backups", "--dry-run")
         self.assertEqual(done.status, 0, done)
         self.assertIn("0.img does not answer", done.err)
+
+
+class Api(fixture.Fixture):
+    def children(self):
+        threads = pathlib.Path(f"/proc/{self.server.process.pid}/task")
+        return {pid for file in threads.glob("*/children") for pid in file.read_text().split()}
+
+    def test_no_process_is_left(self):
+        CommandTest.need_mounts(self)
+        before = self.children()
+        with contextlib.ExitStack() as mounted:
+            mount_dead(types.SimpleNamespace(addCleanup=mounted.callback), self.disks)
+            self.gives("backend", "createDisk", {"size": 1 << 20}, disk="new")
+        soon(lambda: self.children() == before)
+        self.assertNotIn("api_http_ended", self.server.text())
 
 
 main()

@@ -93,6 +93,10 @@ class Setup(NewServer):
         self.text("lun", "remove", "--force", "raw")
         self.assertEqual(self.drives.given(), [])
 
+    def test_a_file_system_that_hangs(self):
+        mount_dead(self, self.dir / "data")
+        self.assertIn("does not answer", self.init("--disk=a=1M").err)
+
     def test_a_failure_gives_nothing_away(self):
         run("mkswap", "-q", self.second)
         self.assertIn("contains data (swap)", self.init(f"--disk=a={self.drive}", f"--disk=b={self.second}").err)
@@ -275,6 +279,19 @@ class BackupDestination(NewServer):
         for lun in "thin", "raw":
             self.assertIn(f"shares a drive with LUN {lun}", self.warning(f"vms,{lun}", beside))
         self.assertRegex(self.warning("absent,thin", "/not mounted"), "on the system disk.*Is a mount missing")
+
+    def test_other_disks_for_a_job(self):
+        own = self.partition(0, 1)
+        self.text("lun", "add", "data", "thin", f"path={own}/holdfast/", "size=1M")
+        self.text("backup", "add", "job", "luns=vms", f"to={own}/backups", "manual=on")
+        for key, warns in ("targets=data", True), ("exclude=thin", False), ("exclude=", True), ("luns=thin", True), ("manual=on", False):
+            done = self.holdfast("backup", "set", "job", key)
+            self.assertEqual((done.status, "LUN thin" in done.err), (0, warns), (key, done))
+
+    def test_no_directory_on_a_drive(self):
+        self.assertIn("is in memory", self.warning("vms", "/dev"))
+        for path in self.drive, self.config:
+            self.assertIn("expected a directory", self.refused(1, "refused", "backup", "add", "job", "luns=vms", f"to={path}"))
 
     def test_subvolumes_are_one_file_system(self):
         top = self.file_system("mkfs.btrfs")

@@ -87,13 +87,15 @@ void child_reap(struct child *c)
 {
 	int status;
 
-	if (!c->pid || waitpid(c->pid, &status, WNOHANG) != c->pid)
-		return;
-	log_error("event=api_http_ended pid=%d %s=%d", (int)c->pid,
-		  WIFSIGNALED(status) ? "signal" : "status",
-		  WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
-	close(c->fd);
-	c->pid = 0;
+	for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
+		if (pid != c->pid) /* from look_answers() */
+			continue;
+		log_error("event=api_http_ended pid=%d %s=%d", (int)pid,
+			  WIFSIGNALED(status) ? "signal" : "status",
+			  WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+		close(c->fd);
+		c->pid = 0;
+	}
 }
 
 void child_stop(struct child *c)

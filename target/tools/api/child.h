@@ -29,7 +29,7 @@ struct child {
 
 /* Starts the process and the threads of its channels. Returns false after a log line. */
 bool child_start(struct child *c, struct child_setup *setup, const struct api_daemon *d);
-/* Logs the end of the process, if it has ended. */
+/* Reaps all children that have ended, and logs the end of this one. */
 void child_reap(struct child *c);
 void child_stop(struct child *c);
 

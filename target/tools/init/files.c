@@ -218,7 +218,8 @@ static void refuse_plan(const struct init_plan *p, json_t *errors, struct txn_er
 	txn_fail_details(e, TXN_INVALID, NULL, errors);
 	if (!strncmp(e->message, data_luns, strlen(data_luns)))
 		txn_blame(e, "--disk");
-	if (dir && !recovery_copy_names(dir, &copies) && json_array_size(copies))
+	if (dir && storage_answers(dir) && !recovery_copy_names(dir, &copies) &&
+	    json_array_size(copies))
 		txn_advise(e,
 			   "nothing was written. To bring back the server whose disks these are, "
 			   "recover it with 'holdfast recover %s'",

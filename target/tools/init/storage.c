@@ -4,8 +4,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <linux/magic.h>
 #include <mntent.h>
 #include <stdlib.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -179,13 +181,35 @@ static dev_t device_holding(const char *path)
 	return dev;
 }
 
+static bool is_in_memory(const char *path)
+{
+	char *real = existing_part(path);
+	struct statfs fs;
+	const bool is = real && !statfs(real, &fs) && fs.f_type == TMPFS_MAGIC;
+
+	free(real);
+	return is;
+}
+
+json_t *storage_backup_obstacle(const char *dir)
+{
+	struct stat st;
+
+	if (!look_answers(dir, LOOK_REFUSE_MS))
+		return json_sprintf(LOOK_NO_ANSWER_TEXT, dir);
+	if (!stat(dir, &st) && !S_ISDIR(st.st_mode))
+		return json_sprintf("%s is a file or a device (expected a directory)", dir);
+	return NULL;
+}
+
 json_t *storage_backup_warning(const struct config *c, const struct config_backup *b)
 {
+	json_t *obstacle = storage_backup_obstacle(b->to);
 	const char *on_same_drive = NULL;
 	dev_t to;
 
-	if (!look_answers(b->to, LOOK_REFUSE_MS))
-		return json_sprintf(LOOK_NO_ANSWER_TEXT, b->to);
+	if (obstacle)
+		return obstacle;
 	to = device_holding(b->to);
 	for (unsigned i = 0; to && i < b->nluns; i++) {
 		const char *path = config_lun_named(c, b->luns[i])->path;
@@ -213,6 +237,9 @@ json_t *storage_backup_warning(const struct config *c, const struct config_backu
 				    to == device_below("/")
 					    ? ", and can use up its space. Is a mount missing?"
 					    : "");
+	if (is_in_memory(b->to))
+		return json_sprintf("%s is in memory, so its backups are lost at the next reboot",
+				    b->to);
 	return NULL;
 }
 

@@ -26,9 +26,10 @@ bool storage_is_proposed(const char *dir);
 void storage_warn(json_t *warnings, const char *subject, const char *path, uint64_t size);
 
 /*
- * Returns the main reason against the destination of b, a directory of this server that need not
- * exist, as a new string; or NULL. This one does not hang.
+ * For a backup destination on this server, which need not exist: why it cannot be used, and the
+ * main reason against it. Both return a new string or NULL, and do not hang.
  */
+json_t *storage_backup_obstacle(const char *dir);
 json_t *storage_backup_warning(const struct config *c, const struct config_backup *b);
 
 #endif

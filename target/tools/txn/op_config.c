@@ -40,19 +40,12 @@ static void check_key(void *txn, const struct schema_key *k)
 		txn_note_add(txn, "needs a restart of holdfast-api: api");
 }
 
-/* A lookup that hung would keep the configuration locked. False after any error of t. */
-static bool check_answers(struct txn *t, const char *key, const char *path)
-{
-	return !t->error.kind &&
-	       (look_answers(path, LOOK_REFUSE_MS) ||
-		txn_fail_field(&t->error, TXN_FILE, key, "%s: " LOOK_NO_ANSWER_TEXT, key, path));
-}
-
 static void check_moved(struct txn *t, const char *lun, const char *from, const char *to)
 {
 	const bool leaves = from && to && strcmp(from, to) != 0 &&
-			    check_answers(t, "data_dir", to) && state_lookup(to);
-	const int err = leaves && check_answers(t, "data_dir", from) ? state_lookup(from) : -ENOENT;
+			    txn_check_answers(t, "data_dir", to) && state_lookup(to);
+	const int err =
+		leaves && txn_check_answers(t, "data_dir", from) ? state_lookup(from) : -ENOENT;
 
 	if (err && err != -ENOENT && err != -ENOTDIR)
 		txn_fail_advice(&t->error, TXN_FILE, "give the LUN an absolute path first",
@@ -76,8 +69,10 @@ static void check_data_dir(struct txn *t, const struct config *before, const str
 {
 	bool used = false;
 
-	if (!check_answers(t, "data_dir", after->data_dir))
+	if (!txn_check_answers(t, "data_dir", after->data_dir)) {
+		txn_blame(&t->error, "data_dir");
 		return;
+	}
 	for (unsigned i = 0; i < before->ntargets; i++) {
 		for (unsigned k = 0; k < before->targets[i].nluns; k++) {
 			const struct config_lun *was = &before->targets[i].luns[k],
@@ -124,8 +119,7 @@ static void check_listener(struct txn *t, const struct config_portal *was,
 
 static void check_ca_file(struct txn *t, const char *was, const char *is)
 {
-	if (is && strcmp(is, was ?: "") != 0 && check_answers(t, "notifications.ca_file", is) &&
-	    access(is, F_OK))
+	if (is && strcmp(is, was ?: "") != 0 && access(is, F_OK))
 		txn_confirm(t, is, "without this file, no alert can be sent with TLS",
 			    "add --force if it comes later");
 }

@@ -9,6 +9,7 @@
 #include "target/base/json.h"
 #include "target/base/lun_name.h"
 #include "target/base/memstream.h"
+#include "target/config/config_look.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
@@ -244,6 +245,13 @@ struct config *txn_parse_quietly(const struct txn *t, const struct edit *text)
 	return cfg;
 }
 
+bool txn_check_answers(struct txn *t, const char *key, const char *path)
+{
+	return !t->error.kind &&
+	       (look_answers(path, LOOK_REFUSE_MS) ||
+		txn_fail(&t->error, TXN_FILE, "%s: " LOOK_NO_ANSWER_TEXT, key, path));
+}
+
 /* ---- edits ----------------------------------------------------------------------------------- */
 
 bool txn_edited(struct txn *t, bool ok)
@@ -443,6 +451,9 @@ static json_t *parse_value(struct txn *t, const struct schema_key *k, const char
 		txn_fail(&t->error, TXN_INVALID, "%s: found \"%s\": %s", k->name, text, why);
 		return NULL;
 	}
+	/* A reload reads such files itself, and later reloads would wait for it. */
+	if (*text == '/' && strstr(k->name, "_file") && !txn_check_answers(t, k->name, text))
+		return NULL;
 	value = edit_sections(k) ? NULL : value_of(k, text);
 	if (edit_sections(k))
 		txn_fail_advice(&t->error, TXN_BAD_ARGUMENT,

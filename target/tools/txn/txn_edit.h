@@ -106,6 +106,11 @@ bool txn_rename_in_backups(struct txn *t, const char *from, const char *to);
 /* Whether an initiator can have this name or match this pattern. hint ends the error message. */
 bool txn_check_initiator(struct txn *t, const char *name, const char *hint);
 
+/*
+ * Fails if the file system of path hangs, where a lookup would keep the configuration locked. Also
+ * returns false, at once, after any earlier error.
+ */
+bool txn_check_answers(struct txn *t, const char *key, const char *path);
 /* Fails unless the change is forced or a dry run; then the effect is a warning in t->note. */
 bool txn_confirm(struct txn *t, const char *key, const char *effect, const char *advice);
 

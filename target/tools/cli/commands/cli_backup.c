@@ -7,7 +7,6 @@
 
 #include "target/base/json.h"
 #include "target/config/config_backup.h"
-#include "target/config/config_look.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
 #include "target/repository/mounts.h"
@@ -86,11 +85,12 @@ static bool check_destination(const struct cli_args *a, const char *to, const st
 			      uint64_t *min_age_s)
 {
 	char *problem = NULL, point[PATH_MAX];
-	json_t *output;
+	json_t *output, *obstacle = *to == '/' ? storage_backup_obstacle(to) : NULL;
 
-	if (*to == '/' && !look_answers(to, LOOK_REFUSE_MS)) {
+	if (obstacle) {
 		if (!a->force)
-			cli_fail(TXN_REFUSED, LOOK_NO_ANSWER_TEXT, to);
+			cli_fail(TXN_REFUSED, "%s", json_string_value(obstacle));
+		json_decref(obstacle);
 		return a->force;
 	}
 	if (*to == '/' && mount_check(to, point) == MOUNT_MISSING) {
@@ -163,7 +163,7 @@ static int edit_job(const struct cli_args *a,
 	const struct passwd *owner;
 	struct config *cfg = NULL;
 	const char *to = NULL;
-	bool every = false;
+	bool every = false, disks = false;
 	json_t *user;
 	struct txn t;
 	const int status = cli_parse_keys(a, 1, keys) ?: cli_txn_begin(&t, a);
@@ -173,6 +173,8 @@ static int edit_job(const struct cli_args *a,
 	for (unsigned i = 0; i < nkeys; i++) {
 		to = strcmp(keys[i].name, "to") ? to : keys[i].value;
 		every |= !strcmp(keys[i].name, "every");
+		disks |= !strcmp(keys[i].name, "luns") || !strcmp(keys[i].name, "targets") ||
+			 !strcmp(keys[i].name, "exclude");
 	}
 	if (op(&t, a->v[0], keys, nkeys))
 		cfg = txn_parse(&t);
@@ -187,7 +189,7 @@ static int edit_job(const struct cli_args *a,
 		config_free(cfg);
 		return EXIT_REFUSED;
 	}
-	if (to)
+	if (to || disks)
 		warn_of_destination(cfg, a->v[0]);
 	config_free(cfg);
 	return CLI_TXN(&t, a, op(&t, a->v[0], keys, nkeys));
