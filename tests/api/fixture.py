@@ -95,12 +95,16 @@ def is_closed(port):
         return s.connect_ex(("127.0.0.1", int(port))) != 0
 
 
-def use_all_numbers(state_dir):
-    """As if TARGET had had a disk at each LUN number just now, except at those that it really had."""
-    prefix = next(path for path in state_dir.glob("shown-*") if f" {TARGET} " in path.read_text()).name.rpartition("-")[0]
-    for lun in range(4096):
-        with open(state_dir / f"{prefix}-{lun}", "a", encoding="utf-8"):
-            pass
+def use_all_numbers(*state_dirs):
+    """As if TARGET had had a disk at each LUN number just now, except at those that it really had.
+
+    Pass the directories of all gateways: only one that has served a LUN has a record with the target's name."""
+    records = (path for state_dir in state_dirs for path in state_dir.glob("shown-*-0"))
+    prefix = next(path for path in records if f" {TARGET} " in path.read_text()).name.rpartition("-")[0]
+    for state_dir in state_dirs:
+        for lun in range(4096):
+            with open(state_dir / f"{prefix}-{lun}", "a", encoding="utf-8"):
+                pass
 
 
 class Relay:

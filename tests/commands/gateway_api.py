@@ -138,8 +138,8 @@ class Calls(ApiTest):
             self.gives(200, self.owner, "deleteDisk", disk=name)
         self.gives(200, self.standby, "deleteStaleLun", initiator=f"{IQN}:a", lun=2)
         self.gives(200, self.owner, "deleteStaleLun", initiator=f"{IQN}:b", lun=1)
+        use_all_numbers(*(gateway.dir / "state" for gateway in self.gateways))
         for gateway in self.gateways:
-            use_all_numbers(gateway.dir / "state")
             self.assertEqual([self.gives(200, gateway, "listStaleLuns", initiator=f"{IQN}:{host}")["luns"] for host in "ab"], [[1], [2]])
         self.assertEqual(self.gives(201, self.owner, "createDisk", {"size": M}, disk="three")["lun"], 3)
 
