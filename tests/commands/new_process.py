@@ -4,11 +4,14 @@ import fcntl
 import os
 import re
 import shutil
+import struct
 import subprocess
 
 from command import HANG_S, PROGRAMS, CommandTest, main, soon
 from injector import HOLD, Injector
-from storage import NewServer
+from storage import QEMU_DENIES_WRITES, NewServer
+
+AS_NOBODY = "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"
 
 
 class Upgraded(CommandTest):
@@ -75,6 +78,14 @@ class NewProcess(Upgraded):
         self.start_daemon()
         self.assertIn(f"disk.img is locked by process {os.getpid()}:", self.check())
 
+    def test_without_a_daemon_no_lock_is_inherited(self):
+        """As after `flock 9` in a script. The taker stays a zombie, or /proc/locks would omit its lock in a container."""
+        self.end_daemon()
+        disk = self.enterContext(open(self.dir / "disk.img", "rb"))
+        taker = self.enterContext(subprocess.Popen(["flock", f"--timeout={HANG_S}", "0"], stdin=disk))
+        os.waitid(os.P_PID, taker.pid, os.WEXITED | os.WNOWAIT)
+        self.assertIn(f"disk.img is locked by process {taker.pid}:", self.check())
+
     def test_a_deleted_disk_can_be_rescued(self):
         new = self.upgrade()
         (self.dir / "disk.img").unlink()
@@ -82,17 +93,41 @@ class NewProcess(Upgraded):
 
 
 class DaemonsUser(Upgraded, NewServer):
-    def test_locks(self):
-        """That user cannot see the daemon's descriptors."""
+    """That user cannot see the daemon's descriptors."""
+
+    def setUp(self):
+        super().setUp()
         self.DAEMON = shutil.copy(PROGRAMS / self.DAEMON, self.dir)  # where it can reach it
         self.serve("--disk=disk=1M")
-        self.upgrade()
         (self.dir / "foreign.img").write_bytes(bytes(1 << 20))
         (self.dir / "foreign.img").chmod(0o666)
+
+    def test_locks(self):
+        self.upgrade()
         self.lock("foreign.img")
         self.text("lun", "add", "data", "file", f"path={self.dir}/foreign.img", "--force")
-        for wrapper in [], ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]:
+        for wrapper in (), AS_NOBODY:
             self.assertEqual(re.findall(r"(\w+).img is locked", self.check(*wrapper)), ["foreign"], wrapper)
+
+    def test_the_old_process_is_gone(self):
+        old = self.daemon.process.pid
+        self.upgrade()
+        self.injector.disarm()
+        soon(lambda: os.waitpid(old, os.WNOHANG)[0])
+        self.assertNotIn("is locked by process", self.check(*AS_NOBODY))
+
+    def test_a_lock_of_qemu_has_no_taker(self):
+        image = self.enterContext(open(self.dir / "foreign.img", "rb"))
+        fcntl.fcntl(image, fcntl.F_OFD_SETLK, struct.pack("hhqqi4x", fcntl.F_RDLCK, 0, QEMU_DENIES_WRITES, 1, 0))
+        # Not applied, because each attempt of the daemon would lock the file for a moment.
+        self.config.write_text(self.config.read_text().replace("path: disk.img", f"path: {image.name}"))
+        self.assertIn("foreign.img is locked by QEMU", self.check(*AS_NOBODY))
+
+    def test_root_recognises_locks_on_btrfs(self):
+        """There, /proc/locks and stat() have different device numbers."""
+        self.text("lun", "add", "data", "thin", f"path={self.file_system('mkfs.btrfs')}/holdfast/", "size=1M")
+        self.await_luns()
+        self.assertNotIn("is locked", self.check())
 
 
 main()
