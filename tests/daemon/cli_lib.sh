@@ -83,6 +83,8 @@ follow_process() {
 }
 # hf calls it; a test must do so after an upgrade that it has started otherwise. mock/lib.sh replaces it.
 follow_upgrade() { follow_process daemon "$D/log"; }
+# The list of writers is created in the background, after a LUN's first write.
+writers_saved() { grep -qs HFWROTE1 "$D"/state/*.writers; }
 is_reaped() { ! grep -qsx "PPid:.$$" "/proc/$1/status"; }
 # reap PID LOG: as `wait`. For such a new process, the log tells whether it has stopped well.
 reap() {

@@ -111,6 +111,7 @@ programs() {
 	ok "under its name" test "$(< "/proc/$daemon/comm")" = holdfastd
 	ok "the old program's last line is in the log" logs "event=upgrade program="
 	ok "and the new one's report" logs "event=upgraded .* handed_over=1 logged_out=0"
+	set_up soon writers_saved
 	fds=$(descriptors)
 	install_real
 	ok "the next upgrade uses the same path" upgraded

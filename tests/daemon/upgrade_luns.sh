@@ -55,6 +55,7 @@ for round in first second; do
 	ok "one in between" reads 1 3 4287 03
 	ok "a hole" reads 1 3 4288 00
 	ok "the extents" told "$extents" ask 0 3 9e120000000000001040000000400000
+	set_up soon writers_saved
 	[ $round = second ] || count=$(descriptors)
 done
 ok "no descriptor is left over" [ "$(descriptors)" = "$count" ]
