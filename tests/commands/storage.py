@@ -290,7 +290,8 @@ class BackupDestination(NewServer):
 
     def test_no_directory_on_a_drive(self):
         self.assertIn("is in memory", self.warning("vms", "/dev"))
-        for path in self.drive, self.config:
+        self.assertIn("is in memory", self.warning("vms", self.drives.mount(self.dir / "ram", "-t", "ramfs", "ramfs")))
+        for path in self.drive, self.config, self.config / "below":
             self.assertIn("expected a directory", self.refused(1, "refused", "backup", "add", "job", "luns=vms", f"to={path}"))
 
     def test_subvolumes_are_one_file_system(self):

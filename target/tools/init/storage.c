@@ -185,7 +185,8 @@ static bool is_in_memory(const char *path)
 {
 	char *real = existing_part(path);
 	struct statfs fs;
-	const bool is = real && !statfs(real, &fs) && fs.f_type == TMPFS_MAGIC;
+	const bool is = real && !statfs(real, &fs) &&
+			(fs.f_type == TMPFS_MAGIC || fs.f_type == RAMFS_MAGIC);
 
 	free(real);
 	return is;
@@ -197,8 +198,9 @@ json_t *storage_backup_obstacle(const char *dir)
 
 	if (!look_answers(dir, LOOK_REFUSE_MS))
 		return json_sprintf(LOOK_NO_ANSWER_TEXT, dir);
-	if (!stat(dir, &st) && !S_ISDIR(st.st_mode))
-		return json_sprintf("%s is a file or a device (expected a directory)", dir);
+	if (stat(dir, &st) ? errno == ENOTDIR : !S_ISDIR(st.st_mode))
+		return json_sprintf("%s is a file or a device, or below one (expected a directory)",
+				    dir);
 	return NULL;
 }
 
