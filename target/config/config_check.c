@@ -284,7 +284,8 @@ void config_check(struct check *k)
 	k->look = k->look && dirs_answer(k);
 	if (k->look) {
 		check_dirs(k);
-		k->disks = (struct disk_check){ .c = k->c, .daemon = look_daemon(k->c->control) };
+		k->disks = (struct disk_check){ .c = k->c,
+						.users.daemon = look_daemon(k->c->control) };
 	}
 	if (k->failover)
 		check_failover(k);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/config/config_look.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <linux/fs.h>
 #include <poll.h>
@@ -15,7 +15,6 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
-#include <sys/sysmacros.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -23,8 +22,6 @@
 #include "backends/file/file_cow.h"
 #include "backends/image.h"
 #include "backends/qemu_lock.h"
-#include "backends/tcmu/tcmu_wire.h"
-#include "target/base/sysfs.h"
 #include "target/config/config_check.h"
 
 struct asked {
@@ -148,6 +145,17 @@ static void look_all(struct asked *a)
 		look_new(a);
 }
 
+/* The kernel answers lookups from its cache, but statvfs() reaches a network file system. */
+static void ask_nearest_file_system(const char *path)
+{
+	char copy[PATH_MAX], *rest = copy;
+	struct statvfs v;
+
+	snprintf(copy, sizeof(copy), "%s", path);
+	while (statvfs(rest, &v) && strlen(rest) > strspn(rest, "./"))
+		rest = dirname(rest);
+}
+
 /*
  * The child closes what it has inherited: if it hangs, neither a program that reads our output nor
  * one that needs our lock on the configuration must wait for it.
@@ -161,6 +169,8 @@ static void look_apart(struct asked *a, int to)
 		close_range(3, (unsigned)to - 1, 0);
 	close_range((unsigned)to + 1, ~0U, 0);
 	look_all(a);
+	if (!a->found.dir)
+		ask_nearest_file_system(a->dir);
 	_exit(write(to, &a->found, sizeof(a->found)) != sizeof(a->found));
 }
 
@@ -274,135 +284,6 @@ int look_snapshots_dir(const char *dir)
 	err = faccessat(AT_FDCWD, parent, W_OK | X_OK, AT_EACCESS) ? errno : 0;
 	free(parent);
 	return err;
-}
-
-/* ---- who uses it ----------------------------------------------------------------------------- */
-
-static pid_t find_lock(const struct stat *st)
-{
-	/* A line looks like "1: FLOCK  ADVISORY  WRITE 4711 fd:01:1234 0 EOF". */
-	FILE *f = fopen("/proc/locks", "re");
-	unsigned maj, min;
-	unsigned long long ino;
-	char line[256], pages[8192];
-	int pid, found = 0;
-
-	if (f)
-		(void)setvbuf(f, pages, _IOFBF, sizeof(pages));
-	while (f && !found && fgets(line, sizeof(line), f))
-		if (sscanf(line, "%*s FLOCK %*s %*s %d %x:%x:%llu", &pid, &maj, &min, &ino) == 4 &&
-		    makedev(maj, min) == st->st_dev && ino == st->st_ino)
-			found = pid;
-	if (f)
-		fclose(f);
-	return found;
-}
-
-/* The list skips an entry if an earlier lock is released between the reads of two pages. */
-pid_t look_locked(const struct stat *st)
-{
-	pid_t found = 0;
-
-	for (unsigned pass = 0; !found && pass < 3; pass++)
-		found = find_lock(st);
-	return found;
-}
-
-/* Returns a descriptor of the process that has this name in /proc and passes the test, or -1. */
-static int find_fd(pid_t process, const char *name,
-		   bool (*test)(pid_t process, int fd, const struct stat *st),
-		   const struct stat *st)
-{
-	char fds[32], link[PATH_MAX + 16];
-	const struct dirent *e;
-	int found = -1;
-	DIR *d;
-
-	snprintf(fds, sizeof(fds), "/proc/%d/fd", (int)process);
-	d = opendir(fds);
-	while (d && found < 0 && (e = readdir(d))) {
-		ssize_t n = readlinkat(dirfd(d), e->d_name, link, sizeof(link) - 1);
-
-		link[n > 0 ? n : 0] = '\0';
-		if (!strcmp(link, name) && (!test || test(process, atoi(e->d_name), st)))
-			found = atoi(e->d_name);
-	}
-	if (d)
-		closedir(d);
-	return found;
-}
-
-static bool stat_fd(pid_t process, int fd, struct stat *st)
-{
-	char path[48];
-
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)process, fd);
-	return !stat(path, st);
-}
-
-static bool is_file(pid_t process, int fd, const struct stat *st)
-{
-	struct stat its;
-
-	return stat_fd(process, fd, &its) && its.st_dev == st->st_dev && its.st_ino == st->st_ino;
-}
-
-static bool is_locked_file(pid_t process, int fd, const struct stat *st)
-{
-	char path[48], line[128];
-
-	snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)process, fd);
-	return file_line(path, "lock:", line, sizeof(line)) && is_file(process, fd, st);
-}
-
-static bool has_ended(pid_t process)
-{
-	char path[32], line[32];
-
-	snprintf(path, sizeof(path), "/proc/%d/status", (int)process);
-	return !file_line(path, "State:", line, sizeof(line)) || strchr(line, 'Z');
-}
-
-bool look_inherited_lock(pid_t daemon, pid_t taker, const char *path, const struct stat *st)
-{
-	char program[32], real[PATH_MAX];
-
-	/* Only root sees the descriptors of a daemon that has a capability. */
-	snprintf(program, sizeof(program), "/proc/%d/exe", (int)daemon);
-	if (readlink(program, real, sizeof(real)) < 0)
-		return errno == EACCES && taker && has_ended(taker);
-	return realpath(path, real) && find_fd(daemon, real, is_locked_file, st) >= 0;
-}
-
-bool look_is_plugin(pid_t daemon, pid_t process)
-{
-	char path[32], line[32];
-	struct stat memory;
-
-	snprintf(path, sizeof(path), "/proc/%d/status", (int)process);
-	if (!daemon || !file_line(path, "PPid:", line, sizeof(line)))
-		return false;
-	/* After an upgrade into a new process it is no child, but they still share its buffers. */
-	return strtol(line, NULL, 10) == daemon ||
-	       (stat_fd(process, TCMU_FD_MEMORY, &memory) &&
-		find_fd(daemon, "/memfd:" TCMU_MEMORY_NAME " (deleted)", is_file, &memory) >= 0);
-}
-
-int look_deleted(pid_t process, const char *path, dev_t *device)
-{
-	char was[PATH_MAX + 16], *dir = path_dir(path);
-	char *real = realpath(dir, NULL);
-	const char *name = strrchr(path, '/');
-	struct stat st;
-	int found;
-
-	snprintf(was, sizeof(was), "%s/%s (deleted)", real ? real : dir, name ? name + 1 : path);
-	free(real);
-	free(dir);
-	found = find_fd(process, was, NULL, NULL);
-	if (found >= 0 && stat_fd(process, found, &st) && S_ISBLK(st.st_mode))
-		*device = st.st_rdev;
-	return found;
 }
 
 pid_t look_daemon(const char *control)

@@ -55,20 +55,6 @@ bool look_snapshots_are_copies(const struct config_lun *l);
 /* Returns errno if this process cannot create snapshots in dir, or 0; also for NULL. May hang. */
 int look_snapshots_dir(const char *dir);
 
-/* Returns the process that took a lock on the file, or 0 if none is known. It may have ended. */
-pid_t look_locked(const struct stat *st);
-/*
- * Whether the daemon has a lock on the file `st` at path, although look_locked() returns `taker`.
- * Either process may be 0. May hang.
- */
-bool look_inherited_lock(pid_t daemon, pid_t taker, const char *path, const struct stat *st);
-/* Whether the process runs a plugin for this daemon. False if either is 0. */
-bool look_is_plugin(pid_t daemon, pid_t process);
-/*
- * Whether a process has a file open that was deleted and had this path. Returns its descriptor
- * there, or -1. If it was the node of a block device, *device gets its number.
- */
-int look_deleted(pid_t process, const char *path, dev_t *device);
 /* Returns the holdfastd that serves this control socket, or 0 if there is none. */
 pid_t look_daemon(const char *control);
 

@@ -249,16 +249,13 @@ static void lun_file_found(struct disk_check *d, const char *target, const struc
 	if (S_ISBLK(f->st.st_mode) &&
 	    device_name_is_unstable(l->path, f->st.st_rdev, advice, sizeof(advice)))
 		warning(d, "path", "%s", advice);
-	by = look_locked(&f->st);
-	if (by != d->daemon && (by || f->qemu || f->claimed) &&
-	    look_inherited_lock(d->daemon, by, l->path, &f->st))
-		by = d->daemon;
+	by = disk_users_locker(&d->users, l->path, &f->st, f->qemu || f->claimed);
 	if (f->qemu && !by)
 		warning(d, "path",
 			"%s is locked by QEMU or one of its tools: it is served as soon as that "
 			"process ends",
 			l->path);
-	if (by && by != d->daemon)
+	if (by && by != d->users.daemon)
 		warning(d, "path",
 			"%s is locked by process %d: it is served as soon as that process "
 			"releases the lock",
@@ -317,7 +314,7 @@ static void lun_engine(struct disk_check *d, const struct config_lun *l)
 	enum fileio_engine engine;
 	const char *why = NULL;
 
-	if (d->daemon == getpid() &&
+	if (d->users.daemon == getpid() &&
 	    !fileio_engine(l->engine, l->direct == DIRECT_ON, &engine, &why))
 		return;
 	if (!why && l->engine == FILEIO_URING && d->c->driver == DRIVER_EPOLL)
@@ -332,8 +329,8 @@ void disk_check_file(struct disk_check *d, const char *target, const struct conf
 	struct look found = *f;
 	dev_t device = 0;
 	/* A new LUN may reuse the path of one whose file is still being closed. */
-	const int fd = d->daemon && !(change & DISK_ADDED)
-			       ? look_deleted(d->daemon, l->path, &device)
+	const int fd = d->users.daemon && !(change & DISK_ADDED)
+			       ? disk_users_deleted(&d->users, l->path, &device)
 			       : -1;
 
 	/* A new node of the daemon's own device does not show the daemon's lock. */
@@ -343,7 +340,7 @@ void disk_check_file(struct disk_check *d, const char *target, const struct conf
 		error(d, "path",
 		      "%s was deleted while it is served: its data is lost when the daemon ends "
 		      "(expected a copy first: cp --sparse=always /proc/%d/fd/%d NEWFILE)",
-		      l->path, (int)d->daemon, fd);
+		      l->path, (int)d->users.daemon, fd);
 	else if (!f->err)
 		lun_file_found(d, target, l, &found, change);
 	else if (f->err == EACCES)
@@ -382,7 +379,8 @@ static struct backing_chain *plugin_image(struct disk_check *d, const struct con
 		free(chain);
 		return NULL;
 	}
-	if (opened.locked && !look_is_plugin(d->daemon, look_locked(&f->st)))
+	if (opened.locked &&
+	    !disk_users_is_plugin(&d->users, disk_users_locker(&d->users, l->path, &f->st, true)))
 		warning(d, "config",
 			"%s is used by another process: it is served as soon as that process "
 			"releases the lock",
@@ -445,4 +443,5 @@ bool disk_check_image(struct disk_check *d, const char *target, const struct con
 void disk_check_free(struct disk_check *d)
 {
 	free(d->spaces);
+	disk_users_clear(&d->users);
 }

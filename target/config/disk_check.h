@@ -12,6 +12,7 @@
 
 #include "target/config/config.h"
 #include "target/config/config_look.h"
+#include "target/config/disk_users.h"
 
 /* What the running daemon would do with a LUN, unlike one that starts. */
 enum disk_change {
@@ -22,7 +23,7 @@ enum disk_change {
 /* For the LUNs of one configuration, which share the free space. Zero the private members. */
 struct disk_check {
 	const struct config *c;
-	pid_t daemon; /* the process that serves these disks now; 0: none */
+	struct disk_users users;
 	/* Gets each finding about a key of the LUN, as "what is wrong (expected ...)". */
 	void (*report)(void *arg, const char *key, bool warning, const char *text);
 	void *arg;

@@ -183,7 +183,9 @@ static void probe_job_free(struct job *job)
 static void probe_job_run(struct job *job)
 {
 	struct probe_job *j = (struct probe_job *)job;
-	struct disk_check d = { .c = j->next, .daemon = getpid(), .report = keep_first_error };
+	struct disk_check d = { .c = j->next,
+				.users.daemon = getpid(),
+				.report = keep_first_error };
 
 	for (unsigned i = 0; i < j->n; i++) {
 		probe_answer(&d, &j->probes[i]);

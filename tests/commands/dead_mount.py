@@ -84,6 +84,21 @@ class Backups(DeadMount):
         self.assertIn("0.img does not answer", done.err)
 
 
+class Cached(DeadMount):
+    """As with NFS, stat() still works for names that were used before the server stopped."""
+
+    def setUp(self):
+        super().setUp()
+        mount_dead(self, self.dead, cached=(".", "file", "absent"))
+        self.assertEqual([(self.dead / name).exists() for name in ("file", "absent")], [True, False])
+
+    def test_a_file(self):
+        self.is_refused("backend", "lun", "add", "kvm", "new", f"path={self.dead}/file")
+
+    def test_a_missing_directory(self):
+        self.is_refused("refused", *Backups.ADD, f"to={self.dead}/absent/backups")
+
+
 class Api(fixture.Fixture):
     def children(self):
         threads = pathlib.Path(f"/proc/{self.server.process.pid}/task")

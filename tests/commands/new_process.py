@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """`holdfastd --check` beside a daemon that an upgrade has moved to a new process."""
+import concurrent.futures
 import fcntl
 import os
 import re
@@ -85,6 +86,30 @@ class NewProcess(Upgraded):
         taker = self.enterContext(subprocess.Popen(["flock", f"--timeout={HANG_S}", "0"], stdin=disk))
         os.waitid(os.P_PID, taker.pid, os.WEXITED | os.WNOWAIT)
         self.assertIn(f"disk.img is locked by process {taker.pid}:", self.check())
+
+    def test_proc_is_not_read_again_for_each_lun(self):
+        for n in range(8):
+            self.add(f"more{n}", "size=1M")
+        new, trace = self.upgrade(), self.dir / "trace"
+        self.assertNotIn("is locked", self.check("strace", "-eopenat", f"-o{trace}"))
+        self.assertEqual(trace.read_text().count(f'"/proc/{new}/fd"'), 1)
+        self.assertIn(trace.read_text().count('"/proc/locks"'), (1, 2, 3))
+
+    def test_a_disk_that_the_daemon_opens_during_the_check(self):
+        for name, online in ("idle", "off"), ("pause", "on"), ("late", "off"):  # the search for a lock of `idle` fills the cache
+            (self.dir / f"{name}.img").write_bytes(bytes(1 << 20))
+            self.add(name, f"path={self.dir}/{name}.img", f"online={online}")
+        running, self.config = self.config, self.dir / "checked.yaml"
+        self.config.write_text(running.read_text().replace("online: off", "online: on"))
+        injector = Injector(self.dir / "check.faults")
+        injector.arm(HOLD, 1, f"open lu-{self.luns()['pause']['uuid'][:8]}")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            check = pool.submit(self.check, "env", *injector.environment)
+            soon(injector.hit)
+            self.text("lun", "online", "late", "--force")
+            self.await_luns()
+            injector.disarm()
+        self.assertNotIn("is locked", check.result())
 
     def test_a_deleted_disk_can_be_rescued(self):
         new = self.upgrade()

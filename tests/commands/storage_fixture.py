@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Drives of a test: loop devices in a /dev of its own, with a stand-in for udev. kernel/swapped-disks has the real one."""
+import errno
 import os
 import pathlib
+import select
 import stat
+import struct
 import subprocess
 import tempfile
 
+FUSE_LOOKUP, FUSE_GETATTR, FUSE_INIT = 1, 3, 26
 UDEVADM = r"""#!/bin/sh
 [ "$1" = trigger ] || exit 0
 for owner in $(sed -n "s|^SUBSYSTEM==\"block\", SYMLINK==\"${2#/dev/}\", OWNER=\"\(.*\)\"$|\1|p" /etc/udev/rules.d/*.rules); do
@@ -18,14 +22,32 @@ def run(*command):
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
 
 
-def mount_dead(test, point):
-    """A FUSE file system whose server never answers. Needs a mount namespace."""
+def answer_fuse(server):
+    """Answers one request (linux/fuse.h), for a directory that has only `file`. The kernel may cache the answer for a day."""
+    def attributes(node):
+        return struct.pack("QQ44xII20x", node, 1 << 20, 0o777 | (stat.S_IFDIR if node == 1 else stat.S_IFREG), 1)
+    request, day = os.read(server, 1 << 20), 86400
+    opcode, unique, node = struct.unpack_from("4xIQQ", request)
+    found = 2 if request[40:] == b"file\0" else 0
+    body = {FUSE_LOOKUP: struct.pack("Q8xQQ8x", found, day, day) + attributes(found),
+            FUSE_GETATTR: struct.pack("Q8x", day) + attributes(node),
+            FUSE_INIT: struct.pack("II56x", 7, 31)}.get(opcode, b"")
+    os.write(server, struct.pack("IiQ", 16 + len(body), 0 if body else -errno.ENOSYS, unique) + body)
+
+
+def mount_dead(test, point, cached=()):
+    """A FUSE file system whose server does not answer, after it has looked up the names in `cached`. Needs a mount namespace."""
     point.mkdir(exist_ok=True)
     server = os.open("/dev/fuse", os.O_RDWR)
     subprocess.run(["mount", "-inc", "-tfuse", f"-ofd={server},rootmode=40000,user_id=0,group_id=0", "dead", point],
                    pass_fds=[server], check=True)
     test.addCleanup(run, "umount", "-incl", point)
     test.addCleanup(os.close, server)
+    for name in cached:
+        lookup = subprocess.Popen(["test", "-e", point / name])
+        while lookup.poll() is None:
+            if select.select([server], [], [], 0.01)[0]:
+                answer_fuse(server)
 
 
 class Drives:

@@ -123,6 +123,11 @@ inside() {
 	is "says so" said "as /usr/sbin/policy-rc.d demands"
 	is "the old program still runs" fails runs_installed
 	rm "$root/usr/sbin/policy-rc.d"
+	printf '#!/bin/sh\nexit 124\n' | install /dev/stdin "$root/usr/sbin/timeout"
+	is "an upgrade whose check times out" apt install --reinstall "$(deb holdfast $version+1)"
+	is "gives that reason" said "has not ended within 60 s"
+	is "and leaves the old program running" fails runs_installed
+	rm "$root/usr/sbin/timeout"
 	is "the command that it names" in_root holdfast upgrade
 	is "changes over" runs_installed
 	is "the session has outlived all that" session_told "status 00" "write 0 0 512"

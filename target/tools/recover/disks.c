@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Part of steps.h: the fate of each disk, and of its reservations. */
 #include "target/config/config_backup.h"
-#include "target/config/config_look.h"
+#include "target/config/disk_users.h"
 #include "target/config/config_text.h"
 #include "target/recovery/copy.h"
 #include "target/state/binding.h"
@@ -150,7 +150,7 @@ static enum fate judge_path(struct recover *r, struct disk *d)
 {
 	if (!recover_exists(r, d->path, &d->st))
 		return judge_absent(r, d);
-	if (look_locked(&d->st) && !d->l->readonly)
+	if (disk_is_locked(&d->st) && !d->l->readonly)
 		recover_obstacle(r, "%s is in use: stop the old server", d->path);
 	if (S_ISBLK(d->st.st_mode))
 		return judge_device(r, d);
