@@ -53,11 +53,13 @@ static json_t *read_files(pid_t process)
 	json_t *files = json_object();
 	const struct dirent *e;
 	DIR *d;
+	int dir;
 
 	(void)snprintf(fds, sizeof(fds), "/proc/%d/fd", (int)process);
 	d = opendir(fds);
-	while (d && (e = readdir(d))) {
-		const ssize_t n = readlinkat(dirfd(d), e->d_name, name, sizeof(name) - 1);
+	dir = d ? dirfd(d) : -1;
+	while (dir >= 0 && (e = readdir(d))) {
+		const ssize_t n = readlinkat(dir, e->d_name, name, sizeof(name) - 1);
 
 		if (n <= 0)
 			continue;
