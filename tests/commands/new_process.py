@@ -38,8 +38,13 @@ class Upgraded(CommandTest):
                               timeout=HANG_S, check=False).stderr
 
     def add(self, name, *keys):
-        self.text("lun", "add", "kvm", name, *keys, "--force")
+        self.text("lun", "add", self.luns()["disk"]["target"], name, *keys, "--force")
         self.await_luns()
+
+    def file(self, path):
+        path.write_bytes(bytes(1 << 20))
+        path.chmod(0o666)
+        return f"path={path}"
 
     def image(self, name):
         path = self.dir / f"{name}.qcow2"
@@ -49,12 +54,32 @@ class Upgraded(CommandTest):
     def lock(self, name):
         fcntl.flock(self.enterContext(open(self.dir / name, "rb")), fcntl.LOCK_EX)
 
+    def check_while_opening(self, *keys):
+        """The daemon opens a LUN with these keys after the search for a lock of `idle` has filled the check's cache."""
+        for name, online in ("idle", "off"), ("pause", "on"):
+            self.add(name, self.file(self.dir / f"{name}.img"), f"online={online}")
+        self.add("late", *keys, "online=off")
+        running, self.config = self.config, self.dir / "checked.yaml"
+        self.config.write_text(running.read_text().replace("online: off", "online: on"))
+        injector = Injector(self.dir / "check.faults")
+        injector.arm(HOLD, 1, f"open lu-{self.luns()['pause']['uuid'][:8]}")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            check = pool.submit(self.check, "env", *injector.environment)
+            soon(injector.hit)
+            self.text("lun", "online", "late", "--force")
+            self.await_luns()
+            injector.disarm()
+        return check.result()
+
 
 class NewProcess(Upgraded):
     def test_its_own_locks(self):
-        (self.dir / "link").symlink_to(".")
+        latin1 = self.dir / os.fsdecode(b"\xe4")
+        latin1.mkdir()
+        (self.dir / "link").symlink_to(latin1)
         self.add("linked", f"path={self.dir}/link/linked.img", "size=1M")
-        self.add("old-image", *self.image("old"))
+        for name in "first", "second":  # their buffers have the same name in /proc
+            self.add(name, *self.image(name))
         self.upgrade()
         self.add("new", "size=1M")
         self.add("new-image", *self.image("new"))
@@ -95,21 +120,18 @@ class NewProcess(Upgraded):
         self.assertEqual(trace.read_text().count(f'"/proc/{new}/fd"'), 1)
         self.assertIn(trace.read_text().count('"/proc/locks"'), (1, 2, 3))
 
+    def test_a_missing_lock_is_sought_three_times_for_all_luns(self):
+        """One read of /proc/locks can skip an entry."""
+        self.add("more", "size=1M")
+        self.end_daemon()
+        self.check("strace", "-eopenat", f"-o{self.dir}/trace")
+        self.assertEqual((self.dir / "trace").read_text().count('"/proc/locks"'), 3)
+
     def test_a_disk_that_the_daemon_opens_during_the_check(self):
-        for name, online in ("idle", "off"), ("pause", "on"), ("late", "off"):  # the search for a lock of `idle` fills the cache
-            (self.dir / f"{name}.img").write_bytes(bytes(1 << 20))
-            self.add(name, f"path={self.dir}/{name}.img", f"online={online}")
-        running, self.config = self.config, self.dir / "checked.yaml"
-        self.config.write_text(running.read_text().replace("online: off", "online: on"))
-        injector = Injector(self.dir / "check.faults")
-        injector.arm(HOLD, 1, f"open lu-{self.luns()['pause']['uuid'][:8]}")
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            check = pool.submit(self.check, "env", *injector.environment)
-            soon(injector.hit)
-            self.text("lun", "online", "late", "--force")
-            self.await_luns()
-            injector.disarm()
-        self.assertNotIn("is locked", check.result())
+        self.assertNotIn("is locked", self.check_while_opening(self.file(self.dir / "late.img")))
+
+    def test_an_image_that_a_plugin_opens_during_the_check(self):
+        self.assertNotIn("is used", self.check_while_opening(*self.image("late")))
 
     def test_a_deleted_disk_can_be_rescued(self):
         new = self.upgrade()
@@ -124,8 +146,7 @@ class DaemonsUser(Upgraded, NewServer):
         super().setUp()
         self.DAEMON = shutil.copy(PROGRAMS / self.DAEMON, self.dir)  # where it can reach it
         self.serve("--disk=disk=1M")
-        (self.dir / "foreign.img").write_bytes(bytes(1 << 20))
-        (self.dir / "foreign.img").chmod(0o666)
+        self.file(self.dir / "foreign.img")
 
     def test_locks(self):
         self.upgrade()
@@ -153,6 +174,9 @@ class DaemonsUser(Upgraded, NewServer):
         self.text("lun", "add", "data", "thin", f"path={self.file_system('mkfs.btrfs')}/holdfast/", "size=1M")
         self.await_luns()
         self.assertNotIn("is locked", self.check())
+
+    def test_a_disk_on_btrfs_that_is_opened_during_the_check(self):
+        self.assertNotIn("is locked", self.check_while_opening(self.file(self.file_system("mkfs.btrfs") / "late.img")))
 
 
 main()
