@@ -124,6 +124,8 @@ class NewProcess(Upgraded):
         """One read of /proc/locks can skip an entry."""
         self.add("more", "size=1M")
         self.end_daemon()
+        for disk in self.dir.glob("*.img"):  # io_uring releases the files of a killed process later
+            subprocess.run(["flock", disk, "true"], timeout=HANG_S, check=True)
         self.check("strace", "-eopenat", f"-o{self.dir}/trace")
         self.assertEqual((self.dir / "trace").read_text().count('"/proc/locks"'), 3)
 

@@ -50,12 +50,14 @@ hosts() {
 up() { HOLDFAST_BOOT_ID=boot-$boot start "$D/a.yaml" && hosts; }
 # listed HOST N: it is stored that this host writes through its N-th path (target/state/writers.c). Status 3: it is not
 listed() {
-	python3 - "$IQN:$1" "$2" "$D"/m/state/lu-*.writers <<'END'
+	python3 - "$IQN:$1" "$2" "$D"/m/state/lu-*.writers "boot-$boot" <<'END'
 import struct
 import sys
 
 host, path, file = sys.argv[1].encode(), int(sys.argv[2]), open(sys.argv[3], "rb").read()
 slot = max((file[i:i + 65536] for i in (0, 65536)), key=lambda s: struct.unpack_from(">Q", s, 8))
+if not slot[24:].startswith(sys.argv[-1].encode()):
+    sys.exit("the list is still that of the previous boot")
 at, name = 64, b""
 for _ in range(struct.unpack_from(">I", slot, 60)[0]):
     flags, isid, size = slot[at], slot[at + 8], slot[at + 9]
