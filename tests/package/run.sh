@@ -58,6 +58,19 @@ session_told() {
 session_end() { kill "$NEXUS_PID"; wait "$NEXUS_PID"; } 2> /dev/null
 runs_installed() { [ "$root/proc/$(< "$root/pid")/exe" -ef "$root/usr/sbin/holdfastd" ]; }
 deb() { echo "/debs/$1_$2_$arch.deb"; }
+# kept_by ARGUMENT STATUS CODE REASON: the old program stays if the package's command with this argument fails so.
+kept_by() {
+	install /dev/stdin "$root/usr/sbin/timeout" <<-END
+		#!/bin/sh
+		case \$* in *$1*) ;; *) exec /usr/bin/timeout "\$@" ;; esac
+		[ -z "$3" ] || echo '{"error": {"code": "$3"}}'
+		exit $2
+	END
+	is "an upgrade whose $1 ends with ${3:-status $2}" apt install --reinstall "$(deb holdfast $version+1)"
+	is "gives that reason" said "$4"
+	is "and leaves the old program running" fails runs_installed
+	rm "$root/usr/sbin/timeout"
+}
 
 inside() {
 	mount --make-rprivate /
@@ -123,11 +136,10 @@ inside() {
 	is "says so" said "as /usr/sbin/policy-rc.d demands"
 	is "the old program still runs" fails runs_installed
 	rm "$root/usr/sbin/policy-rc.d"
-	printf '#!/bin/sh\nexit 124\n' | install /dev/stdin "$root/usr/sbin/timeout"
-	is "an upgrade whose check times out" apt install --reinstall "$(deb holdfast $version+1)"
-	is "gives that reason" said "has not ended within 60 s"
-	is "and leaves the old program running" fails runs_installed
-	rm "$root/usr/sbin/timeout"
+	kept_by --check 124 "" "has not ended within 60 s"
+	kept_by reload 124 "" "timed out"
+	kept_by reload 1 timeout "timed out"
+	kept_by reload 1 invalid "has changes that it has not applied"
 	is "the command that it names" in_root holdfast upgrade
 	is "changes over" runs_installed
 	is "the session has outlived all that" session_told "status 00" "write 0 0 512"
