@@ -58,6 +58,12 @@ session_told() {
 session_end() { kill "$NEXUS_PID"; wait "$NEXUS_PID"; } 2> /dev/null
 runs_installed() { [ "$root/proc/$(< "$root/pid")/exe" -ef "$root/usr/sbin/holdfastd" ]; }
 deb() { echo "/debs/$1_$2_$arch.deb"; }
+# kept WHEN REASON: an upgrade leaves the old program running, and says why.
+kept() {
+	is "an upgrade $1" apt install --reinstall "$(deb holdfast $version+1)"
+	is "gives the reason ($1)" said "$2"
+	is "and leaves the old program running ($1)" fails runs_installed
+}
 # kept_by ARGUMENT STATUS CODE REASON: the old program stays if the package's command with this argument fails so.
 kept_by() {
 	install /dev/stdin "$root/usr/sbin/timeout" <<-END
@@ -66,9 +72,7 @@ kept_by() {
 		[ -z "$3" ] || echo '{"error": {"code": "$3"}}'
 		exit $2
 	END
-	is "an upgrade whose $1 ends with ${3:-status $2}" apt install --reinstall "$(deb holdfast $version+1)"
-	is "gives that reason" said "$4"
-	is "and leaves the old program running" fails runs_installed
+	kept "whose $1 ends with ${3:-status $2}" "$4"
 	rm "$root/usr/sbin/timeout"
 }
 
@@ -139,11 +143,22 @@ inside() {
 	kept_by --check 124 "" "has not ended within 60 s"
 	kept_by reload 124 "" "timed out"
 	kept_by reload 1 timeout "timed out"
-	kept_by reload 1 invalid "has changes that it has not applied"
+	kept_by reload 1 invalid "Add keys of the new version only after the upgrade"
+	kept_by reload 3 unreachable "holdfast.yaml failed"
+	for edit in "workers: 3" "control: /run/holdfast/other.sock"; do
+		echo "$edit" >> "$root/etc/holdfast/holdfast.yaml"
+		kept "with the edit $edit" "has changes that it has not applied"
+		configure
+	done
 	is "the command that it names" in_root holdfast upgrade
 	is "changes over" runs_installed
 	is "the session has outlived all that" session_told "status 00" "write 0 0 512"
 	session_end
+
+	is "a first witness is added" in_root holdfast lun add cluster1 quorum type=witness size=1M path=/srv/quorum.img
+	is "which has no thread of its own yet" in_root sh -c 'holdfast reload --dry-run | grep witness.lane'
+	is "an upgrade after that" apt install --reinstall "$(deb holdfast $version+1)"
+	is "does not take it for a pending edit" runs_installed
 
 	mv "$root/srv/csv.img" "$root/srv/away"
 	is "an upgrade while the disk has lost its name" apt install "$(deb holdfast $version+2)"
