@@ -150,6 +150,10 @@ inside() {
 		kept "with the edit $edit" "has changes that it has not applied"
 		configure
 	done
+	{
+		flock 9	# as a command that edits the file does
+		kept "whose handover is refused" "When this is repaired: holdfast upgrade"
+	} 9< "$root/etc/holdfast"
 	is "the command that it names" in_root holdfast upgrade
 	is "changes over" runs_installed
 	is "the session has outlived all that" session_told "status 00" "write 0 0 512"
@@ -159,6 +163,10 @@ inside() {
 	is "which has no thread of its own yet" in_root sh -c 'holdfast reload --dry-run | grep witness.lane'
 	is "an upgrade after that" apt install --reinstall "$(deb holdfast $version+1)"
 	is "does not take it for a pending edit" runs_installed
+	printf '#!/bin/sh\nexit 104\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
+	is "an upgrade that the policy allows" apt install --reinstall "$(deb holdfast $version+1)"
+	is "is not postponed" runs_installed
+	rm "$root/usr/sbin/policy-rc.d"
 
 	mv "$root/srv/csv.img" "$root/srv/away"
 	is "an upgrade while the disk has lost its name" apt install "$(deb holdfast $version+2)"
@@ -180,6 +188,12 @@ inside() {
 	is "and leaves it alone" fails runs_installed
 	in_root systemctl stop holdfast
 	is "until it is stopped" did "start stop"
+	echo "control: /run/holdfast/other.sock" >> "$root/etc/holdfast/holdfast.yaml"
+	in_root systemctl start holdfast
+	is "an upgrade with another control socket" apt install --reinstall "$(deb holdfast $version+2)"
+	in_root systemctl stop holdfast
+	is "restarts the service" did "start stop start stop"
+	sed -i /^control:/d "$root/etc/holdfast/holdfast.yaml"
 	install -D /dev/null "$own"
 	is "an upgrade beside a copy in /usr/local" apt install --reinstall "$(deb holdfast $version+2)"
 	is "warns of it" said "/usr/local has another copy"
