@@ -188,11 +188,23 @@ inside() {
 	is "and leaves it alone" fails runs_installed
 	in_root systemctl stop holdfast
 	is "until it is stopped" did "start stop"
-	echo "control: /run/holdfast/other.sock" >> "$root/etc/holdfast/holdfast.yaml"
+	echo 'control: "/run/holdfast/other.sock"  # moved' >> "$root/etc/holdfast/holdfast.yaml"
 	in_root systemctl start holdfast
-	is "an upgrade with another control socket" apt install --reinstall "$(deb holdfast $version+2)"
+	echo "workers: 3" >> "$root/etc/holdfast/holdfast.yaml"
+	is "an upgrade with another control socket and an edit" apt install --reinstall "$(deb holdfast $version+2)"
+	is "finds the edit" said "has changes that it has not applied"
+	sed -i /^workers:/d "$root/etc/holdfast/holdfast.yaml"
+	is "an upgrade without the edit" apt install --reinstall "$(deb holdfast $version+2)"
+	is "hands over through that socket" runs_installed
+	is "and neither has restarted the service" did start
+	install /dev/stdin "$root/usr/sbin/timeout" <<-'END'
+		#!/bin/sh
+		/usr/bin/timeout "$@" && case $* in *reload*) systemctl stop holdfast ;; esac
+	END
+	is "an upgrade whose daemon ends after the checks" apt install --reinstall "$(deb holdfast $version+2)"
+	rm "$root/usr/sbin/timeout"
 	in_root systemctl stop holdfast
-	is "restarts the service" did "start stop start stop"
+	is "starts it again" did "stop start stop"
 	sed -i /^control:/d "$root/etc/holdfast/holdfast.yaml"
 	install -D /dev/null "$own"
 	is "an upgrade beside a copy in /usr/local" apt install --reinstall "$(deb holdfast $version+2)"
