@@ -125,20 +125,15 @@ inside() {
 	is "the other host still cannot write" told "status 18" n2 "write 0 0 512"
 
 	sed -i 's/lun: 0/lun: 1/' "$root/etc/holdfast/holdfast.yaml"
-	is "an upgrade with an edit that would take the disk from the host" apt install --reinstall "$(deb holdfast $version+1)"
-	is "says that the service goes on as it was" said "has changes that it has not applied"
+	kept "with an edit that would take the disk from the host" "has changes that it has not applied"
 	is "and does not restart it" did ""
-	is "the old program runs" fails runs_installed
 	configure
 	sed -i 's/lun: 0/lun: 0, readonly: on/' "$root/etc/holdfast/holdfast.yaml"
-	is "an upgrade with an edit that a reload would accept" apt install --reinstall "$(deb holdfast $version+1)"
-	is "does not apply it unasked" said "has changes that it has not applied"
+	kept "with an edit that a reload would accept" "has changes that it has not applied"
 	is "so the host still writes" session_told "status 00" "write 0 0 512"
 	configure
 	printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
-	is "an upgrade that the policy postpones" apt install --reinstall "$(deb holdfast $version+1)"
-	is "says so" said "as /usr/sbin/policy-rc.d demands"
-	is "the old program still runs" fails runs_installed
+	kept "that the policy postpones" "as /usr/sbin/policy-rc.d demands"
 	rm "$root/usr/sbin/policy-rc.d"
 	kept_by --check 124 "" "has not ended within 60 s"
 	kept_by reload 124 "" "timed out"
