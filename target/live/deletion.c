@@ -299,9 +299,6 @@ int deletion_prepare(struct lu *lu, const char *file, bool dry_run, void (*alive
 		err = snapshot_purge_check(lu->snapshots, snapshots, alive, e);
 	if (err)
 		return err;
-	if (!planned && !lu_identified(lu_known(lu)))
-		return snapshot_fail(e, -EBUSY, "refused", keep_data,
-				     "LUN %s is not deleted: it has not been served yet", l->name);
 	if (stat(file, &st))
 		return snapshot_io_error(e, -errno, "read", file);
 	err = dry_run ? 0 : intent_write(lu, config_stamp(&st), id, snapshots);

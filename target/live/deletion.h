@@ -35,7 +35,7 @@
 
 /*
  * Step 1. file: the staged configuration. With dry_run nothing is written. alive is called while it
- * waits. Returns 0 or -errno, and fills in e.
+ * waits. Returns 0 or -errno, and fills in e. The LU must be open or offline.
  */
 int deletion_prepare(struct lu *lu, const char *file, bool dry_run, void (*alive)(void),
 		     struct snapshot_error *e);
