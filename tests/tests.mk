@@ -302,6 +302,7 @@ mutate:
 	@tests/mutate/mutate.py --work $(B)/mutate $(if $(SEED),--seed $(SEED)) $(if $(COUNT),--count $(COUNT)) $(if $(FILES),--files $(FILES)) \
 		$(if $(filter-out 0,$(SURVIVORS)),--survivors) $(if $(SHARDS),--shards $(SHARDS)) $(if $(ONLY),--jobs $(ONLY:%='%'))
 refusals:
+	@[ "$$(id -u)" = 0 ] || { echo "make refusals needs root, or many tests would be skipped" >&2; exit 1; }
 	@.ci/deps build test full
 	@tests/fast_jq.sh
 	@$(PYTHON) tests/mutate/refusals.py --work $(B)/refusals $(if $(SINCE),--since '$(SINCE)') $(if $(ONLY),--jobs $(ONLY:%='%'))

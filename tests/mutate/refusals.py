@@ -124,6 +124,13 @@ def print_constant(conditions: list[tuple[Mutant, Mutant]], measurement: Measure
     print(f"{len(conditions)} changed conditions: {count} never vary")
 
 
+def print_failures(failures: list[Mutant], measurement: Measurement) -> None:
+    reached, path = measurement.reached_by(), measurement.path.with_name("failures.txt")
+    missed = [f"{site}\n" for site in failures if site.name not in reached]
+    path.write_text("".join(missed))
+    print(f"{len(failures)} calls report failures, and do not count: {len(missed)} never run ({path})")
+
+
 def stale_entries(reasons: dict[str, str], refusals: list[Mutant], reached: dict[str, list[str]], unmeasured: set[str]) -> list[str]:
     names, errors = {site.name for site in refusals}, []
     for name, reason in reasons.items():
@@ -174,6 +181,7 @@ def run(args: argparse.Namespace, top: Path, work: Path) -> int:
 
     if args.since:
         print_constant(conditions, measurement)
+    print_failures([site for site in reports if not sites.is_refusal(site)], measurement)
     unmeasured = {job.name for job in set(check.read_jobs()).difference(jobs)}
     passed = judge(list(filter(sites.is_refusal, reports)), reasons, measurement, unmeasured)
     current = sum(measurement.is_current(job.name, digest) for job in jobs)

@@ -85,6 +85,19 @@ class Runs(unittest.TestCase):
             self.assertNotIn("building", self.expect(status, text, listed=listed))
         self.expect(2, "sweep is not measured", "--jobs", "sweep")
 
+    def test_logs_and_files_of_editors_do_not_start_a_new_run(self):
+        self.expect(1, "building for 2 jobs")
+        for name in "nohup.out", "refusals.log", "target/.program.c.swp":
+            (self.top / name).touch()
+        self.assertNotIn("building", self.expect(1, "2 measured on this tree"))
+        (self.top / "tests/fixture.log").touch()
+        self.expect(1, "building for 2 jobs")
+
+    def test_failures_are_only_listed(self):
+        (self.top / "target/program.c").write_text(PROGRAM.replace("negative", "out of memory").replace("large", "no memory"))
+        self.expect(0, "2 calls report failures, and do not count: 1 never run")
+        self.assertIn("out of memory", (self.top / "build/refusals/failures.txt").read_text())
+
     def test_some_jobs_are_measured_again(self):
         self.expect(1, "0 never run\nFAILED", jobs=JOBS | {"new": "$B/program -1"})
         (self.top / "target/program.c").write_text(PROGRAM.replace("    if", '    if (!n) return refuse("zero");\n    if'))

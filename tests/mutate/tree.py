@@ -3,6 +3,7 @@
 
 import contextlib
 import fcntl
+import fnmatch
 import hashlib
 import os
 import re
@@ -13,6 +14,8 @@ from pathlib import Path
 from source import Mutant, instrument
 
 BUILD = "build"  # within the copy
+EDITOR_FILES = (".*.sw?", "*~", "#*#")
+OUTPUT_FILES = ("*.log", "*.out")  # at the top, as from tee or nohup
 
 
 @contextlib.contextmanager
@@ -28,12 +31,14 @@ def locked(work: Path) -> Iterator[None]:
 
 
 def source_files(top: Path, work: Path) -> Iterator[Path]:
-    """The files of a tree, relative to it, without what builds and runs have left there."""
+    """The files of a tree, relative to it, without what builds, runs and editors have left there."""
     for directory, folders, files in os.walk(top):
         here = Path(directory)
         folders[:] = sorted(name for name in folders if name not in (".git", "__pycache__") and here / name != work
                             and not (here == top and (name.startswith("build") or name == "run")))
-        yield from ((here / name).relative_to(top) for name in sorted(files) if name != ".git")
+        patterns = (".git", *EDITOR_FILES, *(OUTPUT_FILES if here == top else ()))
+        left_out = {name for pattern in patterns for name in fnmatch.filter(files, pattern)}
+        yield from ((here / name).relative_to(top) for name in sorted(files) if name not in left_out)
 
 
 def update(top: Path, work: Path, numbers: dict[Mutant, int]) -> str:
