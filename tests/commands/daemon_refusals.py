@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -16,6 +17,7 @@ import loop
 import nexus
 from cluster_fixture import SECTIONS, ClusterTest
 from command import HANG_S, IQN, ISCSI_PORT, PROGRAMS, TARGET, CommandTest, main, soon
+from injector import HOLD, Injector
 
 M = 1 << 20
 UUID = "01234567-89ab-4def-8123-456789abcde"  # without its last digit
@@ -159,6 +161,18 @@ class Files(Table):
         self.assertEqual((self.dir / "disk.img").stat().st_size, M)
 
 
+class Numbers(Table):
+    def more_luns(self):
+        return {f"n{n}": "backend: memory, size: 1M, online: off" for n in range(4095)}
+
+    def await_luns(self):
+        pass  # the list is long, and the answer depends only on the configuration
+
+    def test_a_full_target(self):
+        answer = self.answer(cmd="lun number", target=TARGET)
+        self.assertEqual((answer["code"], answer["error"]), ("refused", f"target {TARGET} has 4096 LUNs, and cannot have more"))
+
+
 class Identities(Table):
     def test_a_damaged_record(self):
         record, = self.dir.glob("state/*.uuid")
@@ -290,6 +304,22 @@ class Images(Table):
             self.check_requests("refused", ("lun resize", {"lun": "whole"} | members, reason))
             self.assertEqual(image.stat().st_size, has)
 
+    def test_a_library_without_snapshots(self):
+        self.end_daemon()
+        self.make_daemon(["MOCK_OLD_LIBRBD=1"])
+        self.start_daemon()
+        refuses(self, "failed", "librbd lacks functions for snapshots", "snapshot create", luns=["own"], snapshot="s")
+        self.check_requests("refused", ("lun delete", {"lun": "own", "file": str(self.config), "force": True}, "librbd lacks functions"))
+        self.assertEqual(self.luns()["own"]["state"], "ready")
+
+    def test_the_deletion_of_an_image_without_an_identity(self):
+        self.end_daemon()
+        for record in self.dir.glob("state/*.uuid"):
+            record.write_text("damaged")
+        self.start_daemon()
+        refuses(self, "refused", "state cannot be read", "lun delete", lun="own", file=str(self.config), force=True)
+        self.assertEqual((self.ceph / "image.own").stat().st_size, M)
+
     def test_snapshots(self):
         snapshots = self.ceph / "image.own@snapshots"
         self.text("snapshot", "create", "own", "s")
@@ -332,6 +362,14 @@ class OwnFiles(ClusterTest):
         refuses(self.owner, "refused", "other gateways serve it, too", "lun delete", lun="disk", file=str(self.owner.config), force=True)
         refuses(self.standby, "refused", "LUN disk: gateway gw1 serves it", "pr clear", lun="disk", force=True)
         self.assertEqual((self.ceph / "image.disk").stat().st_size, M)
+
+    def test_a_conversion_by_a_gateway_that_has_not_joined(self):
+        self.standby.stop()
+        self.standby.fault("down").touch()
+        self.standby.daemon.start()
+        before = (self.ceph / "holdfast.hv").read_bytes()
+        answer = self.standby.answer(cmd="cluster commit", document={"generation": 0, "text": SECTIONS.replace("CEPH", str(self.ceph))})
+        self.assertEqual((answer["error"], (self.ceph / "holdfast.hv").read_bytes()), ("this gateway has left its cluster", before))
 
     def test_a_login_while_ceph_is_away(self):
         self.standby.fault("down").touch()
@@ -378,6 +416,28 @@ class Shared(ClusterTest):
         self.assertIn("is moving between gateways", self.standby.answer(cmd="upgrade")["error"])
         (self.ceph / "all.conf.open").unlink()
         self.pass_time_until(lambda: self.standby.luns()["disk"]["state"] == "ready")
+
+    def test_a_registration_at_an_owner_that_was_superseded(self):
+        hosts = self.hosts()
+        session, read_keys = self.owner.login(hosts, "a"), "5e000000000000010000"
+        hosts.does("register", session, {"lun": 0}, 1)
+        keys = hosts.ask(session, {"lun": 0}, read_keys)
+        state, = self.ceph.glob("*.state")
+        before = state.read_bytes()
+        with self.ceph_locked():
+            pathlib.Path(f"{state}@epoch").write_text(f"{99:020}")
+        self.assertEqual(hosts.tell("register", session, 0, 2), "status 08")  # BUSY, so the host repeats it
+        self.assertEqual((hosts.ask(session, {"lun": 0}, read_keys), state.read_bytes()), (keys, before))
+
+    def test_a_standby_that_finds_another_uuid(self):
+        uuid = self.standby.luns()["disk"]["uuid"]
+        self.owner.freeze()
+        with self.ceph_locked():
+            row, = (path for path in self.ceph.glob("holdfast.hv@*") if f" {uuid.replace('-', '')} {M} " in path.read_text())
+            version, epoch, rest = row.read_text().replace(uuid.replace("-", ""), "1" * 32).split(" ", 2)
+            row.write_text(f"{version} {int(epoch) + 1} {rest}")
+        soon(lambda: "hosts know it by another uuid" in self.standby.luns()["disk"]["why"])
+        self.assertEqual(self.standby.luns()["disk"]["uuid"], uuid)
 
     def test_a_gateway_without_a_lease(self):
         before = self.document()
@@ -447,6 +507,46 @@ class Peers(ClusterTest):
         self.check_change_refused("gateway gw1: it is alive, but has not checked the change in time")
 
 
+class Upgrades(CommandTest):
+    def make_daemon(self, environment=()):
+        self.DAEMON = shutil.copy(PROGRAMS / "tests/mock/holdfastd", self.dir)
+        self.injector = Injector(self.dir / "faults")
+        super().make_daemon([f"UPGRADE_STEPS={self.dir}", *self.injector.environment])
+
+    @contextlib.contextmanager
+    def overtaking_an_upgrade(self):
+        """The body runs after the upgrade's checks, and before it suspends reloads."""
+        (self.dir / "reload_suspend").touch()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            upgrade = pool.submit(self.answer, cmd="upgrade")
+            soon((self.dir / "held").exists)
+            self.config.write_text(self.configuration().replace("name: disk", "name: disk, iops: 100"))
+            yield
+            (self.dir / "held").unlink()
+        self.assertEqual(upgrade.result().get("error"), "a change of the configuration is under way")
+        self.injector.disarm()
+        self.request(cmd="reload")
+        self.assertNotIn("event=upgraded", self.daemon.text())
+
+    def test_a_reload_that_has_ended(self):
+        with self.overtaking_an_upgrade():
+            self.request(cmd="reload")
+
+    def test_a_reload_that_hangs(self):
+        with self.overtaking_an_upgrade():
+            self.injector.arm(HOLD, 1, "open holdfast.yaml")
+            self.answer(cmd="reload", wait=False)
+            soon(self.injector.hit)
+
+    def test_a_key_that_only_the_new_program_knows(self):
+        program = pathlib.Path(self.DAEMON)
+        program.unlink()
+        program.write_text("#!/bin/sh\necho holdfastd 9.0.0 can take over\n")
+        program.chmod(0o755)
+        self.config.write_text(self.configuration() + "later_key: 1\n")
+        self.assertRegex(self.refused(1, "invalid", "upgrade"), "(?s)later_key.*the running program cannot check these edits")
+
+
 class Waits(Table):
     """These wait for the daemon's fixed time-outs."""
 
@@ -464,6 +564,13 @@ class Waits(Table):
             self.lock(self.dir)
             refuses(self, "refused", "a change of the configuration is under way", "upgrade")
             self.assertEqual([json.loads(line)["error"] for line in answers], ["no whole request within 10 s"])
+
+    def test_a_lun_that_is_reopened_while_guests_are_thawed(self):
+        self.lock(self.dir / "volume")
+        self.request(cmd="snapshot create", luns=["hooked"], snapshot="s")
+        soon((self.dir / "thawing").exists)
+        self.text("lun", "offline", "hooked", "--force")
+        refuses(self, "refused", "an earlier job for its snapshots has not ended", "snapshot delete", lun="hooked", snapshot="s")
 
     def test_an_upgrade_while_guests_are_thawed(self):
         self.lock(self.dir / "volume")

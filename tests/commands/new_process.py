@@ -5,6 +5,7 @@ import fcntl
 import os
 import re
 import shutil
+import signal
 import struct
 import subprocess
 
@@ -85,6 +86,14 @@ class NewProcess(Upgraded):
         self.add("new-image", *self.image("new"))
         self.assertEqual({lun["state"] for lun in self.luns().values()}, {"ready"})
         self.assertNotRegex(self.check(), "is locked|is used")
+
+    def test_the_crash_of_a_helper_that_the_old_process_has_started(self):
+        self.add("image", *self.image("a"))
+        helper = int(subprocess.check_output(["pgrep", "-P", str(self.daemon.process.pid)]))
+        self.upgrade()
+        os.kill(helper, signal.SIGKILL)
+        soon(lambda: re.search('event=lun_crashed .* why="?unknown', self.daemon.text()))
+        soon(lambda: self.luns()["image"]["state"] == "ready")
 
     def test_the_locks_of_others(self):
         self.upgrade()

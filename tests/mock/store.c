@@ -16,12 +16,13 @@ const struct ceph *ceph_load(char *why, size_t size)
 {
 #define MOCK_MEMBER(result, name, args) .name = mock_##name,
 #define MOCK_NAMED(name)		.name = mock_##name,
-	static const struct ceph ceph = { .has_snapshots = true,
-					  CEPH_RADOS_FUNCTIONS(MOCK_MEMBER)
-						  CEPH_RBD_FUNCTIONS(MOCK_MEMBER)
-							  MOCK_SNAPSHOT_FUNCTIONS(MOCK_NAMED) };
 
-	return &ceph;
+#define MOCK_BASIC			CEPH_RADOS_FUNCTIONS(MOCK_MEMBER) CEPH_RBD_FUNCTIONS(MOCK_MEMBER)
+	static const struct ceph old = { MOCK_BASIC };
+	static const struct ceph ceph = { .has_snapshots = true,
+					  MOCK_BASIC MOCK_SNAPSHOT_FUNCTIONS(MOCK_NAMED) };
+
+	return getenv("MOCK_OLD_LIBRBD") ? &old : &ceph;
 }
 
 int store_lock(const struct mock_client *c)
