@@ -17,10 +17,11 @@ const struct ceph *ceph_load(char *why, size_t size)
 #define MOCK_MEMBER(result, name, args) .name = mock_##name,
 #define MOCK_NAMED(name)		.name = mock_##name,
 
-#define MOCK_BASIC			CEPH_RADOS_FUNCTIONS(MOCK_MEMBER) CEPH_RBD_FUNCTIONS(MOCK_MEMBER)
-	static const struct ceph old = { MOCK_BASIC };
+#define MOCK_BASIC(row)			CEPH_RADOS_FUNCTIONS(row) CEPH_RBD_FUNCTIONS(row)
+	static const struct ceph old = { MOCK_BASIC(MOCK_MEMBER) };
 	static const struct ceph ceph = { .has_snapshots = true,
-					  MOCK_BASIC MOCK_SNAPSHOT_FUNCTIONS(MOCK_NAMED) };
+					  MOCK_BASIC(MOCK_MEMBER)
+						  MOCK_SNAPSHOT_FUNCTIONS(MOCK_NAMED) };
 
 	return getenv("MOCK_OLD_LIBRBD") ? &old : &ceph;
 }
