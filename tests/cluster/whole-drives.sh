@@ -150,4 +150,30 @@ on_server "$(guide whole-drives protect)" | tee /dev/stderr | guide_shows whole-
 say "the drive of a removed LUN is visible again"
 on_server 'holdfast lun remove --force parted
 	[ "$(marks) $(type_of $(drive 1)-part1)" = "3 LVM2_member" ]'
+
+say "a rule that an editor has left behind hides nothing after a boot"
+on_server 'systemctl stop holdfast
+	udevadm settle
+	path=$(drive 0)
+	as_at_boot() {
+		rm -f /run/udev/data/b$(stat -Lc %Hr:%Lr $path) /run/lvm/*_online/*
+		udevadm trigger --action=add $path
+		udevadm settle
+	}
+	as_at_boot
+	[ $(type_of $path) = holdfast ]
+	sed -i "\,$path,s/^/#/" /etc/holdfast/holdfast.yaml
+	udevadm trigger $path
+	udevadm settle
+	[ $(type_of $path) = holdfast ]
+	as_at_boot
+	[ "$(marks) $(type_of $path)" = "3 LVM2_member" ]
+	wait_for test -e /dev/mapper/vms-data'
+
+say "neither do the rules of a removed package"
+on_server 'dpkg --no-triggers --remove holdfast
+	udevadm control --reload
+	udevadm trigger $(drive 2)
+	udevadm settle
+	[ "$(marks) $(type_of $(drive 2))" = "3 linux_raid_member" ]'
 say "done"

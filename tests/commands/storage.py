@@ -17,7 +17,8 @@ SUBSYSTEM=="block", SYMLINK=="disk/by-id/wwn-0", OWNER="nobody"
 """}
 MARK_1 = {"64-holdfast-9784ea82-disk!by-id!wwn-0.rules": """\
 # Written by 'holdfast', which removes it with the LUN.
-SUBSYSTEM=="block", SYMLINK=="disk/by-id/wwn-0", ENV{HOLDFAST_SERVED}="1"
+SUBSYSTEM=="block", SYMLINK=="disk/by-id/wwn-0", ENV{HOLDFAST_PATH}="/dev/disk/by-id/wwn-0", \
+ENV{HOLDFAST_CONFIG}="/etc/holdfast/holdfast.yaml"
 """}
 QEMU_DENIES_WRITES = 201  # the byte that it locks
 
@@ -336,6 +337,18 @@ class Protection(NewServer):
         self.drives.record(0, "S:disk/by-id/wwn-0\n")
         (self.dir / "udevadm").write_text("#!/bin/sh\n")
         self.assertIn("udev does not apply", self.text("storage", "protect"))
+
+    def test_the_rule_follows_the_path(self):
+        self.serve(f"--disk=raw={LINK}", "--user=root")
+        os.symlink(self.drive, "/dev/bay $1")
+        self.text("lun", "set", "raw", "path=/dev/bay $1", "--force")
+        [rule] = self.drives.rules.iterdir()
+        self.assertIn('ENV{HOLDFAST_PATH}="/dev/bay..1"', rule.read_text())
+
+    def test_a_configuration_that_no_rule_can_name(self):
+        self.config = self.dir / "100%.yaml"
+        self.serve(f"--disk=raw={LINK}", "--user=root")
+        self.assertIn("special character", self.obstacle())
 
     def test_two_servers(self):
         volume = self.file_system("mkfs.ext4")

@@ -19,7 +19,7 @@ for owner in $(sed -n "s|^SUBSYSTEM==\"block\", SYMLINK==\"${2#/dev/}\", OWNER=\
 done
 record=/run/udev/data/b$(stat -Lc %Hr:%Lr "$2")
 sed -i /^E:ID_FS_TYPE=holdfast/d "$record"
-! grep -qs "SYMLINK==\"${2#/dev/}\", ENV{HOLDFAST_SERVED}" /etc/udev/rules.d/*.rules || echo E:ID_FS_TYPE=holdfast >> "$record"
+! grep -qs "SYMLINK==\"${2#/dev/}\", ENV{HOLDFAST_PATH}" /etc/udev/rules.d/*.rules || echo E:ID_FS_TYPE=holdfast >> "$record"
 """
 
 

@@ -8,15 +8,21 @@
 
 #include "target/base/json.h"
 #include "target/base/sysfs.h"
+#include "target/config/config_read.h"
 #include "target/state/device_id.h"
+#include "target/state/state_file.h"
 #include "target/tools/init/devices.h"
 #include "target/tools/init/server_use.h"
 #include "target/tools/init/stack.h"
 #include "target/tools/init/udev_rule.h"
 #include "target/tools/txn/txn_edit.h"
 
-#define MARK	"SUBSYSTEM==\"block\", SYMLINK==\"%s\", ENV{HOLDFAST_SERVED}=\"1\"\n"
+#define MARK                                      \
+	"SUBSYSTEM==\"block\", SYMLINK==\"%s\", " \
+	"ENV{HOLDFAST_PATH}=\"%s\", ENV{HOLDFAST_CONFIG}=\"%s\"\n"
 #define RECORDS "/run/udev/data/b"
+
+enum { MARK_MAX = 3 * PATH_MAX }; /* bytes */
 
 struct pass {
 	const char *config;
@@ -79,20 +85,50 @@ static void unmark_if_outdated(const struct udev_rule *rule, void *arg)
 		udev_apply(dev ? rule->link : NULL);
 }
 
+/* Returns false if a rule cannot name the configuration. The LUN's path is a pattern for grep. */
+static bool format_mark(const struct pass *p, const char *link, const char *path,
+			char text[MARK_MAX])
+{
+	char *config = udev_rule_config(p->config), *pattern = must_strdup(path);
+	const bool plain = !config[strspn(config, DEVICE_PLAIN)];
+
+	for (char *at = pattern; *at; at++)
+		if (!strchr(DEVICE_PLAIN, *at))
+			*at = '.';
+	(void)snprintf(text, MARK_MAX, UDEV_RULE_HEADER MARK, link + strlen(UDEV_DEV), pattern,
+		       config);
+	free(pattern);
+	free(config);
+	return plain;
+}
+
+/* Returns why that has failed, or NULL. */
+static const char *put_mark(const struct pass *p, const char *file, const char *link,
+			    const char *path)
+{
+	char text[MARK_MAX], old[MARK_MAX] = "";
+
+	if (!format_mark(p, link, path, text))
+		return "the path of the configuration file has a space or another special "
+		       "character";
+	if (state_read(file, old, sizeof(old) - 1) > 0 && !strcmp(old, text))
+		return NULL;
+	return udev_rule_put(file, text, link, p->e) ? NULL : "its udev rule cannot be written";
+}
+
 /* Returns why the device has no mark, or NULL. */
 static const char *mark_device(const struct pass *p, const struct config_lun *l, dev_t dev)
 {
-	char link[DEVICE_LINK_MAX], file[PATH_MAX], text[1024];
+	char link[DEVICE_LINK_MAX], file[PATH_MAX];
 	struct device_verdict v;
-	const char *why;
 
 	if (geteuid())
 		return "only root can check or change that";
 	if (!device_rule_link(dev, link) || strstr(link, "/by-path/"))
 		return "it has no serial number or other name of its own";
 	udev_rule_path(UDEV_RULE_PROTECT, p->config, link + strlen(UDEV_DEV), file);
-	if (!access(file, F_OK))
-		return NULL;
+	if (!access(file, F_OK)) /* the LUN may have changed to another name of the device */
+		return put_mark(p, file, link, l->path);
 	if (!l->online && !p->unserved)
 		return "the LUN is offline";
 	if (is_ambiguous(dev, link))
@@ -100,11 +136,7 @@ static const char *mark_device(const struct pass *p, const struct config_lun *l,
 	/* The path may be a mistake, or lead to another drive since the last boot. */
 	if (p->unserved ? !device_examine_with_data(l->path, NULL, &v) : !device_is_bound(p->c, l))
 		return "the LUN has not been served from it";
-	why = server_use_with_lvm(dev, p->c);
-	if (why)
-		return why;
-	(void)snprintf(text, sizeof(text), UDEV_RULE_HEADER MARK, link + strlen(UDEV_DEV));
-	return udev_rule_put(file, text, link, p->e) ? NULL : "its udev rule cannot be written";
+	return server_use_with_lvm(dev, p->c) ?: put_mark(p, file, link, l->path);
 }
 
 /* ---- the hosts' volumes and arrays ----------------------------------------------------------- */

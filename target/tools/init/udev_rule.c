@@ -20,20 +20,27 @@ static void replace_all(char *text, char from, char to)
 		*text = to;
 }
 
-size_t udev_rule_path(enum udev_rule_kind kind, const char *config, const char *name,
-		      char path[PATH_MAX])
+char *udev_rule_config(const char *config)
 {
 	/* For `init`, the file does not exist yet. */
 	char *dir = path_dir(config), *real = realpath(dir, NULL);
 	char *file = path_join(real ?: dir, basename(config));
+
+	free(real);
+	free(dir);
+	return file;
+}
+
+size_t udev_rule_path(enum udev_rule_kind kind, const char *config, const char *name,
+		      char path[PATH_MAX])
+{
+	char *file = udev_rule_config(config);
 	const size_t at = (size_t)snprintf(path, PATH_MAX, RULES "%d-holdfast-%08x-", (int)kind,
 					   state_crc(file, strlen(file)));
 
 	(void)snprintf(path + at, PATH_MAX - at, "%s" SUFFIX, name);
 	replace_all(path + at, '/', '!');
 	free(file);
-	free(real);
-	free(dir);
 	return at;
 }
 

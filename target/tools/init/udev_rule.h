@@ -26,6 +26,8 @@ struct udev_rule {
 	bool has_lun;	  /* a LUN has the device, or may have it once it is attached */
 };
 
+/* The absolute path by which rules know a configuration file, for free(). */
+char *udev_rule_config(const char *config);
 /* Writes the rule's path for a name below /dev. Returns the offset of that name in it. */
 size_t udev_rule_path(enum udev_rule_kind kind, const char *config, const char *name,
 		      char path[PATH_MAX]);
