@@ -162,7 +162,7 @@ marked (+) below appear only on a terminal or with *--wide*.
 		and each of *--server*, *--generation*, *--at*, *--with-wwid* and *--hosts-restarted*, as
 		in *--from=--server=storage*. *--force* also accepts the plan's doubts. With *--json* the
 		plan is the member *recovery*. SSH files and the daemon's log are in
-		/etc/holdfast/pair.recovery.
+		/etc/holdfast/pair.recovery. If the old server's port is not 3260, give it with *--port*.
 
 	*--plan* _ID_, *--accept-data-loss*
 		With *--from*, nothing is erased until a terminal or the _ID_ of a dry run has confirmed
@@ -929,9 +929,10 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	reservation commands, even READ KEYS. Then *lun offline* needs *--force*, and *lun delete*,
 	rollback and restore are refused. They wait until the LUN has been quiet for 6 s, and fail
 	at any such activity meanwhile. They name the writers of the last minute, and dry runs also the
-	holder. With *--online*, rollback and restore wait until a writer that is still logged in has
-	been quiet for 35 s. They also refuse a LUN whose backing store is missing while one of its
-	hosts is logged in, because that host may repeat a write. *lun offline* only warns of that.
+	holder. *lun delete*, and rollback and restore with *--online*, wait until a writer that is still
+	logged in has been quiet for 35 s. Rollback and restore also refuse a LUN whose backing store is
+	missing while one of its hosts is logged in, because that host may repeat a write. *lun offline*
+	only warns of that.
 
 	*lun offline* exits with 1 if the backing store has not completed all I/O within 8 s, or if
 	the final flush failed. Do not touch the backing store until the command succeeds. *lun

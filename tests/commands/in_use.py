@@ -164,6 +164,13 @@ class Mounted(Server):
         self.host.tell("logout", self.session)
         self.text(*ROLLBACK)
 
+    def test_the_disk_of_a_rare_writer_is_not_deleted(self):
+        self.text("backup", "remove", "job")
+        self.write()
+        self.assertEqual((self.watched(DELETE, self.write), self.read()), (1, 7))
+        self.host.tell("logout", self.session)
+        self.text(*DELETE)
+
     def test_a_write_waits_for_a_missing_disk(self):
         self.daemon.kill()
         (self.dir / "disk.img").unlink()

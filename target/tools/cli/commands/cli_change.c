@@ -306,6 +306,8 @@ int cli_lun_delete(const struct cli_args *a)
 		status = confirm_deletion(name);
 	else if (answer && !lun && strcmp(code, "not_found") != 0 && !cli_result(answer))
 		status = EXIT_REFUSED;
+	if (!status && lun && !cli_await_unused(a, name))
+		status = EXIT_REFUSED;
 	status = status ?: CLI_TXN(&t, a, txn_lun_delete(&t, name, 0));
 	json_decref(answer);
 	json_decref(rq);

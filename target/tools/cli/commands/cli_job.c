@@ -7,6 +7,7 @@
 #include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/terminal/cli_error.h"
 #include "target/tools/cli/terminal/cli_table.h"
+#include "target/tools/txn/in_use.h"
 #include "target/tools/txn/txn_request.h"
 
 static volatile sig_atomic_t stopped_by;
@@ -106,6 +107,20 @@ bool cli_job_report(struct cli_job *j, struct txn_error *e)
 	if ((lost || (kind && stopped_by && j->state)) && !j->args->dry_run)
 		cli_notice("%s", j->unattended);
 	return !kind;
+}
+
+bool cli_await_unused(const struct cli_args *a, const char *lun)
+{
+	struct cli_job j = { a };
+	const struct txn_options options = {
+		.request = request, .pause = show_progress, .patient = true, .arg = &j
+	};
+	struct txn_error e = { TXN_OK };
+	const bool unused = txn_await_unused(&options, lun, &e);
+
+	cli_job_report(&j, &e);
+	cli_job_end(&j);
+	return unused;
 }
 
 bool cli_job_run(struct cli_job *j, json_t *rq, enum txn_job_until until)

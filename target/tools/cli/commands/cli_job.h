@@ -37,6 +37,8 @@ bool cli_job_run(struct cli_job *j, json_t *rq, enum txn_job_until until);
 bool cli_job_wait(struct cli_job *j);
 /* After another wait with the options: prints and frees *e. Returns whether it was unset. */
 bool cli_job_report(struct cli_job *j, struct txn_error *e);
+/* txn_await_unused() for a command without a job. It catches no signal. False after a message. */
+bool cli_await_unused(const struct cli_args *a, const char *lun);
 /* Erases the progress line. */
 void cli_job_clear(struct cli_job *j);
 void cli_job_end(struct cli_job *j);
