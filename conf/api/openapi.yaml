@@ -475,8 +475,11 @@ components:
             details: {type: array, items: {type: string}, description: Further lines for people.}
             activity:
               type: object
-              description: The hosts of a disk that is in use.
+              description: |
+                The hosts of a disk that is in use. If its backing store is missing, `waiting` lists
+                the hosts that are logged in, because they may repeat a write after a rollback.
               properties:
                 in_use: {type: boolean}
                 holders: {$ref: "#/components/schemas/HostActivity"}
                 writers: {$ref: "#/components/schemas/HostActivity"}
+                waiting: {$ref: "#/components/schemas/HostActivity"}
