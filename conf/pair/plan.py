@@ -40,7 +40,8 @@ def print_progress(text: str) -> None:
 def print_error(problem: BaseException, as_json: bool) -> None:
     message = f"{problem.filename}: {problem.strerror}" if isinstance(problem, OSError) else str(problem)
     lines = [printable(line) for line in (message or "interrupted: repeat the command to continue").splitlines()]
-    sys.stderr.writelines(f"holdfast: {line}\n" for line in lines)
+    # An indented line is there to be copied.
+    sys.stderr.writelines(f"{line}\n" if line.startswith("    ") else f"holdfast: {line}\n" for line in lines)
     if as_json:
         code = problem.code if isinstance(problem, Failure) else "file" if isinstance(problem, OSError) else "failed"
         option = re.match("--[a-z-]+", message)

@@ -34,7 +34,7 @@ from templates import CONFIG, MOUNT_POINT
 PROGRESS = RECORD.parent / "pair.recovery/volume.json"
 VERSION = 1
 VOLUME = pathlib.Path(MOUNT_POINT)
-RECOVER_OPTIONS = ("--server", "--generation", "--at", "--with-wwid", "--hosts-restarted")
+RECOVER_OPTIONS = ("--server=", "--generation=", "--at=", "--with-wwid", "--hosts-restarted")
 XFS_BYTES, XFS_SHARE = 80 << 20, 50  # a new XFS takes about this much, and a 50th of the rest
 LOSSES = {"restored": "gets the backup {version}, and loses all later writes", "missing": "has no data here, and stays offline",
           "empty": "has no data here, and comes back empty"}
@@ -61,7 +61,7 @@ def stamp_of(plan: Json) -> str:
 def raise_error(answer: Json) -> None:
     if error := answer.get("error"):
         kind = {"bad_argument": UsageError, "refused": Refused}.get(error["code"], Failure)
-        lines = [*(error.get("details") or [error["message"]]), error.get("advice")]
+        lines = [*(error.get("details") or [error["message"]]), (error.get("advice") or "").replace("\n", "\n    ")]
         if any(finding.get("offers") for finding in answer.get("findings", [])):
             lines.append("give each further source, and each OLD=NEW, its own --from")
         raise kind("\n".join(filter(None, lines)))
@@ -100,7 +100,7 @@ class Source:
         self.holdfast, self.record, self.pair = holdfast, record, Pair(record.options)
         self.disk, self.words = self.pair.servers[0].disk, record.options["from"]
         for word in self.words:
-            if not word or word.startswith("-") and word.partition("=")[0] not in RECOVER_OPTIONS:
+            if not word or word.startswith("-") and "".join(word.partition("=")[:2]) not in RECOVER_OPTIONS:
                 raise invalid("from", word, f"a source, OLD=NEW, or one of {', '.join(RECOVER_OPTIONS)}")
             if word.startswith("/") and "=" not in word and pathlib.Path(word).resolve().is_relative_to(VOLUME):
                 raise invalid("from", word, f"a directory outside {MOUNT_POINT}, where the volume will be: move it, or mount it elsewhere")
@@ -147,6 +147,10 @@ class Source:
             for each in floating:
                 if (each == address or address.is_unspecified) and system.accepts_connections(str(each), portal["port"]):
                     raise Refused(f"the old server still answers on {each}, port {portal['port']} (expected it to be off for good)")
+        # Each server later probes this port, to find out whether the other one still serves.
+        ports = [str(portal["port"]) for portal in self.plan["portals"]]
+        if ports and self.pair.options.get("port", ["3260"])[-1] not in ports:
+            raise UsageError(f"the old server listened on port {ports[0]} (expected --port {ports[0]})")
 
     def check_devices(self) -> None:
         for lun in self.plan["luns"]:

@@ -6,6 +6,7 @@ import os
 import re
 import shlex
 import shutil
+import subprocess
 
 from command import IQN, PROGRAMS, main
 from pair_fixture import DRBD, RECORD, TOP, VOLUME, InitTest, listening
@@ -14,6 +15,7 @@ PAIR = DRBD | {"platform": [], "host": [], "disk": [], "network": ["10.77.1.100/
 FILES, BACKUP = PAIR | {"from": ["/srv/single"]}, PAIR | {"from": ["/srv/backup"]}
 PROGRESS, STORED = "/etc/holdfast/pair.recovery/volume.json", TOP / "tests/commands/pair-volume-1.json"
 LOSS = "--accept-data-loss"
+OTHER_PORT = "10.77.1.100:3260=10.77.1.100:3270"
 CONFIG = f"""\
 data_dir: /srv/holdfast
 reactors: 1
@@ -127,17 +129,49 @@ class From(InitTest):
         self.b.disk = self.make_disk()
         self.succeeded(self.join())
 
+    def backup_server(self):
+        """Returns a command that runs its arguments while sshd listens in the server's network namespace."""
+        subprocess.run(["ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", self.a.file("/etc/host")], check=True)
+        with self.a.file("/etc/passwd").open("a") as users:
+            users.write("sshd:x:903:903::/:\n")
+        self.a.file("/run/sshd").mkdir(mode=0o755)
+        self.a.file("/etc/sshd").write_text("ListenAddress 127.0.0.1\nHostKey /etc/host\nAuthorizedKeysFile /etc/keys\nStrictModes no\n"
+                                            f"KexAlgorithms ecdh-sha2-nistp256\nSetEnv PATH={self.dir}/usr/bin HOME=/run\n")
+        self.stand_in("with-sshd", """rm -f /run/sshd.pid; /usr/sbin/sshd -Df /etc/sshd & trap "kill $!; wait" EXIT
+            until [ -e /run/sshd.pid ]; do kill -0 $! || exit; sleep 0.05; done
+            "$@" """)
+        return "with-sshd"
+
+    def test_an_earlier_time_from_a_backup_server(self):
+        self.single_server()
+        self.succeeded(self.init(FILES, self.plan(FILES)))
+        at = self.on_pair("date -u '+%F %T'; sleep 1.1; holdfast backup run job").splitlines()[0]
+        self.reinstall()
+        self.a.file("/srv/backup").rename(self.a.file("/srv/remote"))
+        source, sshd = "root@127.0.0.1:/srv/remote", self.backup_server()
+        options = PAIR | {"from": [f"--at={at}", source, f"/srv/backup={source}", "--hosts-restarted"]}
+        refused = self.init(options, through=sshd)
+        self.a.file("/etc/keys").write_text(re.search("authorized_keys there.*\n(.*)", refused.err)[1])
+        self.succeeded(self.init(options, LOSS, self.plan(options, through=sshd), through=sshd))
+        self.assertRegex(self.on_pair(f"{host(*READ)}; {sshd} holdfast backup run job"), f"(?s){self.identity}.*{'01' * 512}.*created vms@")
+
+    def test_two_files_for_one_place(self):
+        self.single_server("      - {lun: 2, name: renamed, path: /srv/holdfast/disks/vms.img, size: 1M}\n", "mkdir /srv/holdfast/disks")
+        self.refuses(FILES, 1, "is the path of targets[0].luns[0]")
+
     def test_refusals(self):
         self.single_server()
         for change, status, text in (
                 ({"from": ["/srv/holdfast/x"]}, 2, "a directory outside"), ({"from": ["--config=/x"]}, 2, "a source, OLD=NEW"),
                 ({"from": ["/srv/none"]}, 1, "does not exist"), ({"disk": ["x=1G"]}, 2, "cannot be given with --from"),
                 ({"network": ["10.77.1.101/24"]}, 2, "listened on 10.77.1.100"), ({"plan": ["0"]}, 1, "not the one with this ID"),
+                ({"from": ["/srv/single", "--server"]}, 2, "one of --server="),
+                ({"from": ["/srv/single", OTHER_PORT]}, 2, "expected --port 3270"),
+                ({"from": ["/srv/single", OTHER_PORT], "port": ["3270"]}, 1, "read the plan"),
                 ({"from": [], "plan": ["0"]}, 2, "--plan needs --from")):
             self.refuses(FILES | change, status, text)
         self.refuses(FILES, 1, "stop the old server", through="flock /srv/single/vms.img")
-        self.refuses(PAIR | {"from": ["/srv/single", "10.77.1.100:3260=10.77.1.100:3270"]}, 1, "still answers",
-                     through=listening("10.77.1.100", 3270))
+        self.refuses(PAIR | {"from": ["/srv/single", OTHER_PORT]}, 1, "still answers", through=listening("10.77.1.100", 3270))
         terminal = "python3 -Sc 'import os, pty, sys; sys.exit(pty.spawn(sys.argv[1:]) >> 8)'"
         pts = "mkdir /dev/pts; mount -t devpts devpts /dev/pts; ln -s pts/ptmx /dev/ptmx"
         self.assertIn("nothing was changed", self.init(FILES, stdin="no\n", before=pts, through=terminal).out)

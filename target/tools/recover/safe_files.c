@@ -146,7 +146,7 @@ bool recover_put_state_file(struct recover *r, const char *state_dir, const json
 
 bool recover_make_work_dir(struct recover *r)
 {
-	char *dir = path_dir(r->config);
+	char *dir = path_dir(r->work);
 	const int err = state_make_dir(dir) ?: state_make_dir(r->work);
 
 	free(dir);
