@@ -200,12 +200,10 @@ Relative paths of LUNs start at *data_dir*, those of secret files at this file's
 *lun_commands:* _NUMBER_
 	The queue depth of a session on one LUN, 0 to 4096 and at most *commands*. Further
 	commands get TASK SET FULL. Persistent reservation commands are always accepted.
-	0 means three quarters of *commands*, so that a slow or hung LUN leaves room for the
-	session's other LUNs. With 0, a session that uses only one LUN may fill its window.
-	Default: 0.
+	0 means *commands*. Default: 0.
 
-	If several hung LUNs fill the window together, a quarter of the window opens again within
-	about 4 s, and the hung LUNs get TASK SET FULL.
+	A hung LUN does not block the session's other LUNs: a quarter of the window opens again
+	within 0.5 s, or about 4 s if several LUNs fill it, and the hung LUNs get TASK SET FULL.
 	The host needs free slots, too: on Linux, *node.session.cmds_max* should exceed the sum
 	of its LUNs' queue depths.
 

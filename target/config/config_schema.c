@@ -543,8 +543,7 @@ static const struct schema_key keys_limits[] = {
 	  .deftext = "128, or 512 once the session uses several LUNs",
 	  .doc = "Commands of one session at once: the CmdSN window." },
 	{ "lun_commands", SCHEMA_INT, LIMIT(lun_commands), .max = 4096, .def = "0",
-	  .doc = "Commands of one session on one LUN at once; 0 is three quarters of commands once "
-		 "the session uses several LUNs." },
+	  .doc = "Commands of one session on one LUN at once; 0 is the same as commands." },
 	{ "buffers", SCHEMA_SIZE, LIMIT(buffers), .min = 16 * MI, .max = TI, .def = "1G",
 	  .doc = "Data buffers of the whole daemon." },
 	{ "nop_interval", SCHEMA_INT, LIMIT(nop_interval), .min = 1, .max = 3600, .def = "15",

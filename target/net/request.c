@@ -66,11 +66,10 @@ static bool take_ahs(struct conn *c, struct task *t)
 	return true;
 }
 
-/* How many commands one session may have on one LU (stall.h). */
+/* How many commands one session may have on one LU. The window may be wider (stall.h). */
 static unsigned lun_share(const struct session *s)
 {
-	return daemon_cfg()->limits.lun_commands
-		       ?: (s->nsets > 1 ? session_lun_window(s) : s->window);
+	return daemon_cfg()->limits.lun_commands ?: s->window;
 }
 
 /*

@@ -17,10 +17,12 @@ void stall_grow_window(struct session *s)
 
 bool stall_blocks_window(const struct session *s, const struct task_set *ts)
 {
-	if (!__atomic_load_n(&ts->gate.view->lu->quiesces, __ATOMIC_RELAXED))
-		return false;
-	return s->knows_witness || /* the witness must not wait for the check */
-	       (ts->ntasks && reactor_now() - ts->progress_ns >= STALL_CHECK_MS * MS);
+	const bool quiesced = __atomic_load_n(&ts->gate.view->lu->quiesces, __ATOMIC_RELAXED);
+
+	if (quiesced && s->knows_witness) /* the witness must not wait for the check */
+		return true;
+	return ts->ntasks >= (quiesced ? 1 : session_lun_window(s)) &&
+	       reactor_now() - ts->progress_ns >= STALL_CHECK_MS * MS;
 }
 
 /* The second case. The first call for a task set in each check must be with its oldest task. */

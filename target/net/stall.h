@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Keeps a session's command window open while some of its LUs are slow or hang. One LU gets at most
- * three quarters of the window (request.c). By default that exceeds the usual queue depths, because
- * hosts answer TASK SET FULL with a lower queue depth, for minutes.
+ * Keeps a session's command window open while some of its LUs hang. A LU that completes commands
+ * may fill the window, because hosts answer TASK SET FULL with a lower queue depth, for minutes.
+ * The default window exceeds the usual queue depths, so a slow LU leaves room for the others.
  *
- * Several LUs can still fill the window. So a session whose window is nearly full is checked every
- * STALL_CHECK_MS. Commands are stalled in two cases:
- * - Their LU is quiesced, and has completed none of the session's commands for STALL_CHECK_MS. It
- *   also gets TASK SET FULL. In a session that knows a witness, a quiesced LU counts at once.
+ * A session whose window is nearly full is checked every STALL_CHECK_MS. Commands are stalled
+ * in two cases:
+ * - Their LU has completed none of the session's commands for STALL_CHECK_MS, and it has three
+ *   quarters of the window or is quiesced. It also gets TASK SET FULL. In a session that knows a
+ *   witness, a quiesced LU counts at once.
  * - Their LU's oldest command is the same as STALL_MS before, and they are not recent.
  * Together, stalled commands count for at most three quarters of the window. While there are more,
  * LUs that have many of them get TASK SET FULL, or they would fill the rest again.

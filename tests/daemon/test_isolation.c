@@ -52,6 +52,8 @@ static unsigned fill(struct wire *w, bool writes)
 		io_start(w, &hung[n]);
 		n++;
 		CU_ASSERT_FATAL(wire_alive(w));
+		if (n == 1)
+			wire_sleep(300); /* only then does the LUN count as hung (STALL_CHECK_MS) */
 		if (hung[n - 1].done) {
 			CU_ASSERT_EQUAL(hung[n - 1].status, ST_FULL);
 			if (++full == 5)

@@ -5,7 +5,7 @@
 #include "target/net/stall.h"
 #include "tests/sim/cases.h"
 
-enum { WINDOW = 512, SHARE = 3 * WINDOW / 4 };
+enum { WINDOW = 512 };
 
 static struct request *writes[WINDOW];
 
@@ -83,7 +83,8 @@ static struct client *fill_one_lun(unsigned n)
 	a = client_login("a", 1, LUNS);
 	sim_run_on(1000 * MS);
 	disk_hold(0, 1U << IO_WRITE);
-	writes[n] = NULL;
+	if (n < WINDOW)
+		writes[n] = NULL;
 	for (unsigned i = 0; i < n; i++)
 		writes[i] = send_write(a, 0, 4ULL * i, 1, 0x11);
 	return a;
@@ -109,20 +110,52 @@ CASE(slow_lun_at_depth_128_starves_no_other)
 	expect_no_starvation(128);
 }
 
-CASE(slow_lun_with_its_whole_share_starves_no_other)
+CASE(slow_lun_below_the_window_starves_no_other)
 {
-	expect_no_starvation(SHARE);
+	expect_no_starvation(WINDOW - 1);
 }
 
-CASE(one_lun_gets_three_quarters_of_the_window)
+CASE(busy_lun_may_fill_the_window)
 {
-	struct client *a = fill_one_lun(SHARE);
+	struct client *a = fill_one_lun(WINDOW);
 
-	sim_run_on(100 * MS);
-	expect_answer("a further write", send_write(a, 0, 4000, 1, 1), SAM_TASK_SET_FULL, 0);
+	for (unsigned i = 0; i < 40; i++) {
+		sim_run_on(200 * MS);
+		disk_release_oldest(0);
+		expect_good(writes[i]);
+		expect_count("free slots", free_slots(a), 1, 1);
+		request_send(writes[i]);
+	}
+	release_all();
+}
+
+CASE(hung_lun_returns_a_quarter_of_the_window)
+{
+	struct client *a = fill_one_lun(WINDOW);
+
+	sim_run_on(240 * MS);
+	expect_count("free slots before the check", free_slots(a), 0, 0);
+	sim_run_on(20 * MS);
 	expect_count("free slots", free_slots(a), WINDOW / 4, WINDOW / 4);
+	expect_answer("a write to the hung LUN", send_write(a, 0, 4000, 1, 1), SAM_TASK_SET_FULL,
+		      0);
+	expect_answer("a read from another LUN", send_read(a, 1, 0, 1), SAM_GOOD, 0);
 	release_all();
 	expect_count("free slots afterwards", free_slots(a), WINDOW, WINDOW);
+}
+
+CASE(hung_lun_gets_three_quarters_of_the_window)
+{
+	struct client *a = fill_one_lun(3 * WINDOW / 4 - 1);
+	struct request *last;
+
+	sim_run_on(260 * MS);
+	last = send_write(a, 0, 4000, 1, 1);
+	for (unsigned i = 0; i < 2; i++) /* a refusal is no progress */
+		expect_answer("a further write", send_write(a, 0, 4008, 1, 1), SAM_TASK_SET_FULL,
+			      0);
+	disk_hold(0, 0);
+	expect_good(last);
 }
 
 /* As QEMU, whose queue only the window limits. 512 writes of 1 MiB would use up its buffers. */
