@@ -9,6 +9,7 @@
 #
 #	tests/daemon/upgrade_load.sh BUILD COUNT	$HOLDFASTD: another daemon
 #	tests/daemon/upgrade_load.sh BUILD restart	a plain restart instead, which each check of the hosts must detect
+#	tests/daemon/upgrade_load.sh BUILD release	from the previous release and back, twice; then a restart in each version
 # shellcheck disable=SC2034,SC2154,SC2317 # variables of the sourced file, and code that `ok` runs
 # shellcheck source=/dev/null
 . "$(dirname "$0")/local_lib.sh"
@@ -128,6 +129,42 @@ all_logged() { [ "$(grep -c "event=upgraded .* handed_over=19 logged_out=0 " "$D
 pid_was_kept() { [ -n "$(grep -o 'event=upgraded .* pid=[0-9]*' "$D/log" | uniq -d)" ]; }
 restart() { finish TERM && start "$D/conf.yaml"; }
 
+# ---- the previous release ----
+install_programs() { cp --remove-destination "$1/holdfastd" "$1/holdfast" "$D"; } # DIRECTORY
+runs() { cmp -s "/proc/$daemon/exe" "$1/holdfastd"; }
+change_to() { install_programs "$1" && upgrade && runs "$1"; }
+change_under_load() { change_to "$1" && json '.handed_over == 19 and .logged_out == 0' && all_go_on; }
+reservations() {
+	local lun
+	for lun in holder hammer quorum; do
+		hf pr export "$lun" && [ "$rc" = 0 ] && jq 'del(.exported)' "$out" || return
+	done
+}
+same_reservations() { reservations > "$D/now" && diff - "$D/now" <<< "$reservations" > "$out"; }
+stranger_is_refused() {
+	! "$B/tests/cluster/stamp-iscsi" run "$url" "$D/stranger.ledger" fua 1 60 > "$out" 2>&1 && grep -q 'status 0x18' "$out"
+}
+check_restart() { # NAME
+	ok "$1 restarts" restart
+	ok "$1 has the same reservations" same_reservations
+	ok "$1 refuses a write without a registration" stranger_is_refused
+	ok "$1 has the holder's data" holder_data_stays
+	ok "$1 knows the last takeover of the witness" test "$(last_takeover)" = "$takeover"
+}
+restart_both_versions() {
+	reservations=$(reservations) && takeover=$(last_takeover) || return
+	check_restart "the previous release"
+	change_to "$B" && check_restart "this version"
+}
+
+if [ "$count" = release ]; then
+	commit=$(sed -n 's/^PREVIOUS_RELEASE, PREVIOUS_COMMIT = .*"\(.*\)"$/\1/p' tests/commands/month.py)
+	set_up test -n "$commit"
+	old=$B/old-$commit holdfastd=$D/holdfastd
+	tests/gateways/build_old.sh "$commit" "$old"
+	[ $? != 77 ] || { skip "needs git, and the commit $commit in the history"; result; }
+	set_up install_programs "$old"
+fi
 set_up start "$D/conf.yaml"
 # A file LUN opens one more file at its first write (state/writers.h).
 for name in holder load hammer; do
@@ -150,6 +187,10 @@ if [ "$count" = restart ]; then
 	set_up restart
 	set_up await_end "${hosts[holder]}"
 	ok "the holder gets RESERVATION CONFLICT" grep -q 'status 0x18' "$D/holder.out"
+elif [ "$count" = release ]; then
+	for programs in "$B" "$old" "$B" "$old"; do
+		ok "a handover to $programs keeps all sessions, and all hosts go on" change_under_load "$programs"
+	done
 else
 	ok "$count upgrades, and all hosts go on" upgrades
 	[ "$failed" != 0 ] || ok "each one kept all sessions" soon all_logged
@@ -162,10 +203,14 @@ unnoticed "the load has seen no error" host_ends_well load
 unnoticed "no write of a fenced host was late" host_ends_well hammer
 unnoticed "each arbitration had the right winner" host_ends_well windows
 ok "the holder's data is on the disk" holder_data_stays
-after=$(usage_sample daemon upgrade)
-follow_upgrade
-ok "descriptors are flat" usage_flat descriptors "$before" "$after"
-ok "memory is flat" usage_flat memory "$before" "$after"
+if [ "$count" = release ]; then
+	ok "an upgrade between two restarts" restart_both_versions
+else
+	after=$(usage_sample daemon upgrade)
+	follow_upgrade
+	ok "descriptors are flat" usage_flat descriptors "$before" "$after"
+	ok "memory is flat" usage_flat memory "$before" "$after"
+fi
 ok "the witness keeps its story without a replay of the journal" story_stays
 ok "the daemon stops" finish TERM
 ok "no sanitizer has reported anything" clean_log
