@@ -74,7 +74,7 @@ data_dir: /srv/holdfast                 # default: state_dir
 #  login_timeout: 30                    # seconds from connecting to the end of the login
 #  logins: 256                          # concurrent logins
 #  sessions: 10240
-#  commands: 512                        # outstanding commands per session; default: 128, or 512 if it uses several LUNs
+#  commands: 256                        # outstanding commands per session; default: 128, or 256 if it uses several LUNs
 #  lun_commands: 0                      # per session and LUN; 0: the same as `commands`
 #  buffers: 1G                          # total memory for data buffers
 #  nop_interval: 15                     # idle seconds before the target pings a session (NOP-In)

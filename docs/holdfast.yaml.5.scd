@@ -191,11 +191,12 @@ Relative paths of LUNs start at *data_dir*, those of secret files at this file's
 	"out of resources". Default: 10240.
 
 *commands:* _NUMBER_
-	The queue depth of a session (its CmdSN window), 4 to 4096. Keep it well above the
-	hosts' queue depth for one LUN. A new value applies to later logins; *holdfast upgrade*
-	also gives a larger value to the existing sessions. If the queued writes of a session exceed
-	a quarter of *buffers*, they can get TASK SET FULL, so raise *buffers* for deep queues of
-	large writes. Default: 128, or 512 once the session uses several LUNs.
+	The queue depth of a session (its CmdSN window), 4 to 4096. Slow LUNs that fill the window
+	delay the session's other LUNs, so keep it above the sum of the slow LUNs' queue depths on
+	a host. A new value applies to later logins; *holdfast upgrade* also gives a larger value
+	to the existing sessions. If the queued writes of a session exceed a quarter of *buffers*,
+	they can get TASK SET FULL, so raise *buffers* for deep queues of large writes. Default:
+	128, or 256 once the session uses several LUNs.
 
 *lun_commands:* _NUMBER_
 	The queue depth of a session on one LUN, 0 to 4096 and at most *commands*. Further

@@ -540,7 +540,7 @@ static const struct schema_key keys_limits[] = {
 	{ "sessions", SCHEMA_INT, LIMIT(sessions), .min = 1, .max = 65535, .def = "10240",
 	  .doc = "Sessions." },
 	{ "commands", SCHEMA_INT, LIMIT(commands), .min = 4, .max = 4096,
-	  .deftext = "128, or 512 once the session uses several LUNs",
+	  .deftext = "128, or 256 once the session uses several LUNs",
 	  .doc = "Commands of one session at once: the CmdSN window." },
 	{ "lun_commands", SCHEMA_INT, LIMIT(lun_commands), .max = 4096, .def = "0",
 	  .doc = "Commands of one session on one LUN at once; 0 is the same as commands." },

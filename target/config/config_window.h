@@ -7,9 +7,10 @@
 
 /*
  * The defaults, for limits.commands 0. The larger window only makes room for a session's other
- * LUNs. With one LUN, it would let deep queues use up their buffers and get TASK SET FULL.
+ * LUNs. Full of writes of 1 MiB, it just fits into a session's share of the default limits.buffers;
+ * further writes would get TASK SET FULL.
  */
-enum { WINDOW_ONE_LUN = 128, WINDOW_SEVERAL_LUNS = 512 };
+enum { WINDOW_ONE_LUN = 128, WINDOW_SEVERAL_LUNS = 256 };
 
 static inline unsigned config_window(const struct config *c, bool several_luns)
 {

@@ -7,7 +7,7 @@
 #include "target/stop.h"
 #include "tests/sim/cases.h"
 
-enum { WRITES = 1U << IO_WRITE, FLUSHES = 1U << IO_FLUSH, WINDOW = 512 };
+enum { WRITES = 1U << IO_WRITE, FLUSHES = 1U << IO_FLUSH, WINDOW = 256 };
 
 static struct {
 	uint64_t at; /* 0: no callback yet */

@@ -5,7 +5,7 @@
 #include "target/net/stall.h"
 #include "tests/sim/cases.h"
 
-enum { WINDOW = 512 };
+enum { WINDOW = 256 };
 
 static struct request *writes[WINDOW];
 
@@ -158,7 +158,25 @@ CASE(hung_lun_gets_three_quarters_of_the_window)
 	expect_good(last);
 }
 
-/* As QEMU, whose queue only the window limits. 512 writes of 1 MiB would use up its buffers. */
+/* Writes of 1 MiB and the default buffers of 1 GiB, both divided by 64. */
+CASE(default_window_of_long_writes_fits_the_buffers)
+{
+	enum { BLOCKS = (16 << 10) / DISK_BLOCK };
+	struct request *last = NULL;
+	struct client *a;
+
+	server_start((struct setup){ .top = "limits: {buffers: 16M}" });
+	a = client_login("a", 1, LUNS);
+	disk_hold(0, 1U << IO_WRITE);
+	disk_hold(1, 1U << IO_WRITE);
+	for (unsigned i = free_slots(a); i--;)
+		last = send_write(a, i % 2, i / 2 * BLOCKS, BLOCKS, 0x11);
+	sim_run_on(100 * MS);
+	disk_hold(0, 0);
+	disk_hold(1, 0);
+	expect_good(last);
+}
+
 CASE(default_window_grows_with_the_second_lun)
 {
 	struct client *a;
