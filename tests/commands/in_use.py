@@ -171,6 +171,14 @@ class Mounted(Server):
         self.host.tell("logout", self.session)
         self.text(*DELETE)
 
+    def test_a_write_waits_for_a_truncated_disk(self):
+        self.daemon.kill()
+        os.truncate(self.dir / "disk.img", 1)
+        self.start_daemon()
+        host = self.hosts()
+        host.ask(host.login("a"), DISK, "000000000000")
+        self.assertRegex(self.refused(1, "refused", *RESTORE), f"may be waiting on {A}")
+
     def test_a_write_waits_for_a_missing_disk(self):
         self.daemon.kill()
         (self.dir / "disk.img").unlink()

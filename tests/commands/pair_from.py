@@ -97,6 +97,9 @@ class From(InitTest):
         self.refuses(BACKUP, 1, "loses all later writes", "--force")
         plan = self.plan(FILES)
         self.assertEqual(self.init(FILES, plan, CUT="api.img").status, -9)
+        begun, self.a.disk = self.a.disk, self.make_disk()
+        self.refuses(FILES, 1, "read the plan, then add --plan")
+        self.a.disk = begun
         write = "[ ! -e /srv/holdfast/.incoming ] || printf '\\3' | dd of=/srv/single/vms.img conv=notrunc status=none"
         self.assertIn("have changed during the copy", self.init(FILES, MEANWHILE=write).err)
         self.assertEqual((self.count("mkfs"), self.count("cp .*vms.img "), self.count("systemctl enable")), (1, 1, 0))

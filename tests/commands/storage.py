@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The choice of storage: `storage list`, warnings, and what the daemon's user is given."""
 import fcntl
+import json
 import os
 import pathlib
 import shutil
@@ -329,6 +330,32 @@ class Protection(NewServer):
         self.assertIn("stays", self.refused(1, "file", "storage", "protect"))
         run("mount", "--no-mtab", "-o", "remount,rw", self.drives.rules)
         self.assertIsNotNone(self.obstacle())
+
+    def test_further_signs_of_need(self):
+        self.serve(f"--disk=raw={LINK}", "--user=root")
+        partition, swaps, pvs = self.drives.add_partition(0), self.dir / "swaps", self.dir / "sbin/pvs"
+        swaps.write_text(f"Filename Type Size Used Priority\n{partition} partition 4092 0 -2\n")
+        run("mount", "--no-mtab", "--bind", swaps, "/proc/swaps")
+        self.addCleanup(run, "umount", "--no-mtab", "/proc/swaps")
+        self.assertIn("swap space", self.obstacle())
+        swaps.write_text("")
+
+        self.text("lun", "offline", "raw")
+        self.assertEqual(self.obstacle(), "the LUN is offline")
+        self.text("lun", "add", "data", "part", f"path={partition}", "online=off", "--force")
+        self.text("lun", "online", "raw")
+        self.assertIn("another LUN is stored on it", self.text("storage", "protect"))
+        self.assertEqual(self.drives.protected(), [])
+        self.text("lun", "remove", "--force", "part")
+
+        pvs.parent.mkdir()
+        pvs.touch(0o755)
+        self.drives.mount("sbin", "--bind", pvs.parent)
+        self.drives.record(0, "S:disk/by-id/wwn-0\nE:ID_FS_TYPE=LVM2_member\n")
+        group = json.dumps({"report": [{"pv": [{"pv_name": path, "vg_uuid": "own"} for path in self.drives.paths]}]})
+        for script, why in (f"echo '{group}'", "a drive that is no LUN"), ("exit 5", "'pvs' has failed"):
+            pvs.write_text(f"#!/bin/sh\n{script}\n")
+            self.assertIn(why, self.obstacle())
 
     def test_a_readonly_lun(self):
         self.serve("--disk=vms=1M", "--user=root")
