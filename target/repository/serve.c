@@ -33,6 +33,7 @@ struct server {
 	char *root, *dir; /* the second one from "hello" */
 	bool reader;	  /* repository_serve_reader() */
 	uint64_t min_age_s;
+	uint64_t medium; /* of dir */
 	bool greeted;
 	struct writer writers[CONFIG_BACKUP_LUNS_MAX];
 	unsigned nwriters;
@@ -94,7 +95,8 @@ static int enter_directory(struct server *s, const char *dir)
 	char point[PATH_MAX];
 	int err = 0;
 
-	if (strncmp(dir, s->root, len) || (dir[len] && dir[len] != '/') || strstr(dir + len, "/.."))
+	if (strncmp(dir, s->root, len) || (dir[len] && dir[len] != '/') ||
+	    strstr(dir + len, "/..") || (s->reader && strcmp(dir, s->root)))
 		return refuse(s, -EACCES, "refused",
 			      "this key may use only %s; another directory needs its own line "
 			      "from 'holdfast backup key' in authorized_keys",
@@ -112,6 +114,7 @@ static int enter_directory(struct server *s, const char *dir)
 		return refuse(s, err, "refused", "the user with ID %u cannot %s this directory: %s",
 			      getuid(), write ? "write to" : "read", strerror(-err));
 	json_put_bool(s->answer, "configs", true);
+	s->medium = mount_medium_here();
 	s->greeted = true;
 	return 0;
 }
@@ -131,7 +134,7 @@ static int op_luns(struct server *s)
 
 	mount_point_here(point);
 	json_put_string(s->answer, "mount", point);
-	json_put_int(s->answer, "medium", mount_medium_here());
+	json_put_int(s->answer, "medium", s->medium);
 	json_put_int(s->answer, "min_age", s->min_age_s);
 	for (size_t i = json_array_size(names); i--;) {
 		const char *name = json_string_value(json_array_get(names, i));
@@ -360,9 +363,10 @@ static int run_for_lun(struct server *s, const struct op *op)
 		s->writer = &s->writers[s->nwriters++];
 	s->versions = s->writer ? &s->writer->versions : &own;
 	if (!s->writer || access == VERSIONS_ADD)
-		err = versions_open(s->versions, lun, text_arg(s, "uuid"), access, &s->link);
+		err = versions_open(s->versions, s->reader ? "." : lun, text_arg(s, "uuid"), access,
+				    &s->link);
 	err = err ?: op->run(s);
-	json_put_int(s->answer, "medium", mount_medium_here());
+	json_put_int(s->answer, "medium", s->medium);
 	json_object_set(s->answer, "versions", s->versions->list);
 	if (s->versions == &own)
 		versions_close(&own);
@@ -375,18 +379,42 @@ static int run_op(struct server *s, const struct op *op)
 	return op->of_lun ? run_for_lun(s, op) : op->run(s);
 }
 
+/*
+ * The reader's peer may be able to put links into the repository, also during a request. So the
+ * request runs inside the LUN's directory, and no path leads through the repository again.
+ */
+static int run_in_directory(struct server *s, const struct op *op)
+{
+	const int flags = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
+	const int top = open(".", flags), dir = top < 0 ? -1 : open(text_arg(s, "lun"), flags);
+	int err = dir < 0 && errno == ENOENT ? -ENODATA : 0;
+
+	if (!err)
+		err = dir < 0 || fchdir(dir) ? -errno : run_for_lun(s, op);
+	if (!err && fchdir(top))
+		err = -errno;
+	if (dir >= 0)
+		close(dir);
+	if (top >= 0)
+		close(top);
+	return err;
+}
+
 /* Each LUN's directory can have another owner, if several servers use the destination. */
 static int run_as_owner(struct server *s, const struct op *op)
 {
+	const bool confined = s->reader && op->of_lun;
 	char path[PATH_MAX];
 	uid_t self;
 	int err;
 
+	if (confined && !text_is_lun_name(text_arg(s, "lun")))
+		return -EPROTO;
 	if (snprintf(path, sizeof(path), "%s/%s", s->dir, op->of_lun ? text_arg(s, "lun") : "") >=
 	    PATH_MAX)
 		return -ENAMETOOLONG;
-	self = s->reader ? file_owner_become(path) : file_owner_if_denied(path);
-	err = run_op(s, op);
+	self = confined ? file_owner_become(path) : file_owner_if_denied(path);
+	err = confined ? run_in_directory(s, op) : run_op(s, op);
 	file_owner_leave(self);
 	return err;
 }

@@ -43,7 +43,7 @@
 int repository_serve(const char *root, uint64_t min_age_s);
 /*
  * The same for a peer with fewer rights (reader.h). It can only list, verify and read versions,
- * with the rights of their owner.
+ * with the rights of their owner, and only those in `root` itself. It follows no link there.
  */
 int repository_serve_reader(const char *root);
 

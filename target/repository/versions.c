@@ -112,6 +112,18 @@ static bool update_checksum(json_t *manifest)
 	return same;
 }
 
+/* The peer gets this text, and may have fewer rights (reader.h). So no link is followed. */
+static ssize_t read_damage(const char *file, char *text, size_t size)
+{
+	const int fd = open(file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	const ssize_t n = fd < 0 ? -1 : pread(fd, text, size, 0);
+	const int err = errno;
+
+	if (fd >= 0)
+		close(fd);
+	return n < 0 ? -err : n;
+}
+
 static int load_manifest(struct versions *v, const char *name)
 {
 	static char text[MANIFEST_MAX];
@@ -131,7 +143,7 @@ static int load_manifest(struct versions *v, const char *name)
 		m = json_pack("{s:s}", "name", name);
 		damage = "its manifest is damaged";
 	} else {
-		n = state_read(PATH_OF(v, name, ".damaged"), text, 256);
+		n = read_damage(PATH_OF(v, name, ".damaged"), text, 256);
 		text[n > 0 ? n - 1 : 0] = '\0';
 		damage = *text ? text : NULL;
 	}

@@ -166,6 +166,19 @@ class Reader(RecoverTest):
         self.assertEqual(self.converse(control, name, None, stranger=True), "")
         self.assertEqual(self.files(self.to), before)
 
+        # The daemon's user can put links into its own destination.
+        outside = shutil.copytree(self.to, self.dir / "outside")
+        (self.to / "link").symlink_to(outside)
+        self.assertIn("may use only", self.converse(control, name, {"directory": f"{self.to}/link/disk"}))
+        (self.dir / "text").write_text("not a backup\n")
+        version.with_suffix(".damaged").symlink_to(self.dir / "text")
+        self.assertIn("symbolic links", self.converse(control, name, {"op": "list", "lun": "disk"}))
+        shutil.rmtree(self.to / "disk")
+        (self.to / "disk").symlink_to(outside / "disk")
+        uuid = json.loads(version.read_text())["uuid"]
+        for lun, reason in ("disk", "Not a directory"), ("renamed", "no such version"):
+            self.assertIn(reason, self.converse(control, name, {"op": "list", "lun": lun, "uuid": uuid}))
+
     def test_the_daemon_trusts_only_root(self):
         os.chown(self.to, NOBODY, NOBODY)
         os.seteuid(NOBODY)
