@@ -68,6 +68,18 @@ bool policy_holds(const json_t *versions, const json_t *version)
 	       !strcmp(json_get_text(version, "name"), json_get_text(newest, "taken_over"));
 }
 
+void policy_describe(const json_t *versions, json_t *v, const char *lun, bool is_directory)
+{
+	const char *good = policy_holds(versions, v) ? "held" : "ok";
+
+	if (is_directory && json_object_get(v, "witness_of"))
+		json_object_set(v, "witness", json_object_get(v, "lun"));
+	json_put_string(v, "lun", lun);
+	json_put_string(v, "state", *json_get_text(v, "damaged") ? "damaged" : good);
+	if (json_get_int(v, "time"))
+		json_put_time(v, "time", json_get_int(v, "time") * 1000000000);
+}
+
 json_t *policy_expired(const struct config_backup *b, const json_t *versions)
 {
 	uint64_t last[KEEP_RULES] = { 0 };

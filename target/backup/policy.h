@@ -18,6 +18,11 @@ bool policy_is_overdue(const struct config_backup *b, int64_t success, int64_t d
 /* Whether it is of an earlier series, or the newest version names it as held (descent.h). */
 bool policy_holds(const json_t *versions, const json_t *version);
 /*
+ * Turns v, one of the versions, into an item of `backup list` with its state. is_directory: for a
+ * witness, `lun` is the name of its directory, and not its own.
+ */
+void policy_describe(const json_t *versions, json_t *v, const char *lun, bool is_directory);
+/*
  * Returns a new array with the names of the versions (repository/versions.h) that no rule keeps.
  * Only periods that have a version count, so nothing expires while backups fail. Held versions
  * never expire.

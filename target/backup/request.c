@@ -256,15 +256,7 @@ static int report_lun(struct request_task *t, const char *op, json_t *list,
 
 	for (size_t i = 0; !err && i < json_array_size(versions_of(t)); i++) {
 		v = json_array_get(versions_of(t), i);
-		if (backup_is_witness_directory(t->lun) && json_object_get(v, "witness_of"))
-			json_object_set(v, "witness", json_object_get(v, "lun"));
-		json_put_string(v, "lun", t->lun);
-		json_put_string(v, "state",
-				*json_get_text(v, "damaged")	  ? "damaged"
-				: policy_holds(versions_of(t), v) ? "held"
-								  : "ok");
-		if (json_get_int(v, "time"))
-			json_put_time(v, "time", json_get_int(v, "time") * 1000000000);
+		policy_describe(versions_of(t), v, t->lun, backup_is_witness_directory(t->lun));
 		if (!*t->version || v == chosen)
 			json_array_append(list, v);
 	}

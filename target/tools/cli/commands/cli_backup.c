@@ -7,6 +7,7 @@
 
 #include "target/base/json.h"
 #include "target/config/config_backup.h"
+#include "target/config/config_look.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
 #include "target/repository/mounts.h"
@@ -18,6 +19,7 @@
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/terminal/cli_table.h"
 #include "target/tools/init/storage.h"
+#include "target/tools/recover/listing.h"
 #include "target/tools/txn/restore.h"
 #include "target/tools/txn/txn_edit.h"
 #include "target/user/access.h"
@@ -310,11 +312,25 @@ static int print_versions(const struct cli_args *a, json_t *output, int status)
 	return print_output(a, output, show_versions) ?: status;
 }
 
+static int list_without_daemon(const struct cli_args *a)
+{
+	const char *version = a->n > 1 ? split_version(a->v[1]) : NULL;
+	struct txn_error e = { TXN_OK };
+	json_t *output = recover_list_versions(a->v[0], a->n > 1 ? a->v[1] : NULL, version, &e);
+
+	if (e.kind)
+		cli_fail(e.kind, "%s", e.message);
+	txn_error_free(&e);
+	return print_versions(a, output, 0);
+}
+
 int cli_backup_list(const struct cli_args *a)
 {
 	json_t *rq, *answer;
 	int status;
 
+	if (a->n && *a->v[0] == '/' && !look_daemon(a->socket))
+		return list_without_daemon(a);
 	if (a->n)
 		return print_versions(a, run_job(a, request_for(a, "backup versions"), "listing"),
 				      0);
