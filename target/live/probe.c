@@ -139,12 +139,12 @@ static void probe_answer(struct disk_check *d, struct probe *p)
 	    config_lun_needs(p->l, p->questions & PROBE_CHAIN, p->device, p->inode))
 		probe_fail(p, "needs the file");
 	if (p->questions & PROBE_MARK && p->l->path) {
-		const int err = mark_get(p->l->path, tie.state_dir, &mark, &copied);
-		const bool marked = !err && !memcmp(mark.uuid, p->facts.uuid, sizeof(mark.uuid));
+		const bool marked = !mark_get(p->l->path, tie.state_dir, &mark, &copied) &&
+				    !memcmp(mark.uuid, p->facts.uuid, sizeof(mark.uuid));
 
 		p->facts.moved = marked && !copied;
-		/* Data that comes later is examined when the LUN goes online. */
-		p->facts.unmarked = !marked && (p->l->online || (err != -ENOENT && !p->l->cloning));
+		/* Only a complete restore or clone removes the key `cloning`. */
+		p->facts.unmarked = !marked && (p->l->online || !p->l->cloning);
 	}
 	if (p->questions & PROBE_SCHEDULE)
 		p->facts.full_copies = look_snapshots_are_copies(p->l);
