@@ -166,7 +166,8 @@ static void give_disk(struct recover *r, const json_t *lun, const struct config_
 	struct stat st;
 
 	if (json_object_get(lun, "device")) {
-		will_give(r, l->path, "file");
+		if (!r->daemon) /* otherwise recover_give_device() follows */
+			will_give(r, l->path, "file");
 		add_udev_rule(r, l->path);
 	} else {
 		give_directory(r, dir, "directory", !surviving);
@@ -344,6 +345,17 @@ static void note_foreign_destination(struct recover *r, const char *path, int er
 				     b->to, strerror(-err), b->name, r->cfg->user, r->cfg->uid);
 		free(real);
 	}
+}
+
+int recover_give_device(struct recover *r, const char *path)
+{
+	char *node = resolve(path);
+	int err;
+
+	recover_find_user(r);
+	err = r->cfg->uid ? recover_give(r, node, false) : 0;
+	free(node);
+	return err;
 }
 
 bool recover_change_owners(struct recover *r)

@@ -116,9 +116,14 @@ static bool restore_lun(struct recover *r, const struct txn_options *options, co
 				       .stay_offline = !goes_online(r, lun) };
 	struct txn_options o = *options;
 	struct txn t;
+	int err;
 
 	if (!check_store(r, lun, l->path ?: "", e))
 		return false;
+	err = device && r->daemon ? recover_give_device(r, l->path ?: "") : 0;
+	if (err)
+		return txn_fail(e, TXN_FILE, "cannot change the owner of %s: %s", l->path,
+				strerror(-err));
 	/* When the restore closes the device, udev would activate the hosts' volumes on it. */
 	if (device && !r->failover)
 		protect_before_restore(r->config, r->cfg, l, e);

@@ -178,6 +178,11 @@ void recover_find_user(struct recover *r);
 
 bool recover_change_owners(struct recover *r); /* owners.c */
 /*
+ * For replace.h, after the device was identified. Its stored plan cannot name a node such as
+ * /dev/sdd, which may be another drive after a reboot. Returns 0 or -errno.
+ */
+int recover_give_device(struct recover *r, const char *path);
+/*
  * safe_files.c. Others may have prepared these directories, so no link is followed. recover_give()
  * needs a path without links, and returns 0 or -errno. recover_put() creates the last component of
  * dir, writes the file durably with mode 0600, and gives both to the user of `owner` unless that is
