@@ -105,9 +105,30 @@ static void limit_lun(struct recover *r, const json_t *lun, uint64_t at)
 	drop_versions_after(r, lun, fate == FATE_EMPTY && oldest > at ? oldest : at);
 }
 
+/* The chosen configuration lacks the disks that were added after it. */
+static void note_later_disks(struct recover *r, const char *place, const json_t *versions)
+{
+	json_t *v, *lun;
+	size_t i, k;
+
+	json_array_foreach(versions, i, v) {
+		bool planned = false;
+
+		json_array_foreach(json_object_get(r->plan, "luns"), k, lun)
+			planned |= member_is(lun, "uuid", json_get_text(v, "uuid"));
+		if (!planned && is_too_new(r, v) && !json_object_get(v, "witness_of"))
+			recover_note(r,
+				     "%s has later backups in %s, but is left out, because the "
+				     "configuration of that time lacks it" USAGE
+				     "; 'holdfast backup restore' can add it afterwards",
+				     json_get_text(v, "directory"), place);
+	}
+}
+
 void recover_apply_time(struct recover *r)
 {
-	json_t *lun;
+	json_t *lun, *versions;
+	const char *place;
 	size_t i;
 
 	if (r->generation && !r->at)
@@ -116,9 +137,15 @@ void recover_apply_time(struct recover *r)
 			     "newest data" USAGE ". For older data, add --at TIME");
 	if (!r->at)
 		return;
+	if (recover_parse_time(r->at) > (uint64_t)time(NULL))
+		recover_note(r, "%s is in the future, so it excludes no backup. The time is in UTC",
+			     r->at);
 	if (!r->daemon && is_too_new(r, r->copy))
 		recover_note(r, "this configuration is newer than %s, so check it with care",
 			     r->at);
+	json_object_foreach(r->places, place, versions)
+		if (!r->daemon)
+			note_later_disks(r, place, versions);
 	json_array_foreach(json_object_get(r->plan, "luns"), i, lun)
 		limit_lun(r, lun, recover_parse_time(r->at));
 }
