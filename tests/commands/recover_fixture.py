@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The fixture of `holdfast recover`: a server in `self.root` that runs as `daemon`, and its successor, which runs as `nobody`."""
+import contextlib
 import ctypes
 import json
 import os
@@ -138,6 +139,14 @@ targets:
         copy = json.loads(path.read_text())
         change(copy)
         path.write_text(seal(copy))
+
+    @contextlib.contextmanager
+    def unreadable_backup(self, lun):
+        """A plan still finds the version, but its restore fails, and records no damage."""
+        [image] = self.repository.glob(f"{lun}/*.qcow2")
+        image.chmod(0)
+        yield
+        image.chmod(0o600)
 
     # ---- hosts ----
 
