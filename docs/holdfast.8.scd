@@ -470,7 +470,8 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 
 *backup list* [_BACKUP_ [_LUN_]]
 	Lists the jobs, or the versions. A version is *ok*, *damaged*, or *held*: exempt from
-	retention. DATA is what is not zeroes, and STORED the size of its file.
+	retention. DATA is what is not zeroes, and STORED the size of its file. A local directory can
+	also be listed without a daemon.
 
 *backup verify* _BACKUP_ [_LUN_[@_VERSION_]]
 	Reads all blocks on the destination, and exits with 1 if a version is damaged.
@@ -867,13 +868,16 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	A disk is lost if its path is missing or its first data cannot be read; if its state is
 	*wrong_disk*, *io_errors*, *failed* or *shrunk*; or if an earlier recovery has not restored it.
 	A file that was moved or deleted while it is served is not lost. No existing file is overwritten.
+	A LUN that is in use is refused if it can still be read, or with *--hosts-restarted*. Overwriting
+	the device from which the LUN was served needs *--force*.
 
 	_OLD_ is a path or its beginning, and also applies to *snapshots.dir* of these LUNs, and to
 	*data_dir* unless a disk in it stays. For a LUN's name, _NEW_ is a path, *overwrite* (a device),
 	*skip* or *newest*. An argument without "=" is a destination to read beside those of the jobs.
 
 	A repeat, also without arguments, continues the plan in _holdfast.yaml.replacement_. Other arguments
-	make a new plan. The JSON has only the lost *luns*, which also have *old_path* and *readable*;
+	make a new plan, as do the same ones once a planned version is known to be damaged.
+	The JSON has only the lost *luns*, which also have *old_path* and *readable*;
 	*data_dir* if that changes; and *installed* once the plan has begun.
 
 *lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...

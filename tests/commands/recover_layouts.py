@@ -46,8 +46,13 @@ class Share(RecoverTest):
         self.assertEqual(self.files(self.to), before)
 
     def test_root_squash_and_another_user_id(self):
+        listed = self.json("backup", "list", self.to)
         self.lose("data/second.img")
         self.squash_root(self.to)
+        self.assertEqual(self.json("backup", "list", self.to), listed)
+        self.assertEqual(self.json("backup", "list", self.to, "disk")["versions"], listed["versions"][:1])
+        self.assertIn("no such version", self.holdfast("backup", "list", self.to, "disk@20200101-000000").err)
+        self.assertIn("No such file", self.holdfast("backup", "list", self.root / "typo").err)
         self.assertEqual(self.recover(self.to, "--rehearsal", "--into", self.dir / "rehearsal"), "restored restored restored")
         self.assert_only_read("Operation not permitted")
         run("chown", "-R", "nobody", self.to)
@@ -131,6 +136,13 @@ class Api(RecoverTest):
         self.assertEqual(self.plan(self.to)["id"], plain)
         shutil.rmtree(self.data)
         self.assert_clients_continue()
+
+    def test_a_new_drive_needs_new_tokens(self):
+        self.text("lun", "offline", "second")
+        self.await_copy(lambda copy: "used.token" in str(copy["files"]))
+        (self.data / "vms/second.img").unlink()
+        self.assertIn(f"api/used.token reaches only disks in {self.data}/vms: replace it with a token for {self.root}/new",
+                      self.json("storage", "replace", "--dry-run", f"{self.data}/vms={self.root}/new")["notes"])
 
     def test_a_daemon_that_runs_as_root(self):
         self.lose("data")

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """`holdfast storage replace`, and the option --at. tests/cluster/replace.sh has udev, a reboot and real hosts."""
+import concurrent.futures
 import fcntl
 import json
 import os
@@ -33,7 +34,7 @@ class ReplaceTest(RecoverTest):
 
     def restart_without(self, *names):
         self.stop()
-        run("rm", "-r", *(self.data / name for name in names))
+        run("rm", "-rf", *(self.data / name for name in names))
         self.start_daemon()
 
     def assert_restored(self, values):
@@ -53,6 +54,10 @@ class Files(ReplaceTest):
     def test_two_of_three_disks(self):
         new = self.root / "new"
         moved = f"{self.data}={new}"
+        (self.data / "disk.img").rename(self.data / "open.img")
+        self.assertIn("no disk has lost", self.attempt("--dry-run").err)
+        (self.data / "open.img").rename(self.data / "disk.img")
+        self.restart_without()
         self.is_refused("no disk has lost")
         self.is_refused("can still be read, and its backup is older", f"disk={new}/disk.img")
         self.text("lun", "add", "kvm", "scratch", "path=scratch.img", "size=1M")
@@ -65,6 +70,7 @@ class Files(ReplaceTest):
                 ("it is a directory", f"disk={self.root}"), ("no such device", "disk=/dev/nosuch"),
                 ("Not a directory", f"disk={self.config}/x"), ("does not exist", f"disk={new}/a/b/disk.img"),
                 ("lacks the space", f"disk={self.dir}/small/disk.img"), ("none of the lost disks has a backup", "disk=skip", "quorum=skip"),
+                ("has no backups.*write OLD=NEW", new),
                 ("expected a time in UTC", "--at", "2027-02-30"), ("all backups of disk are newer", "--at", "2020-01-01")):
             with self.subTest(reason):
                 self.is_refused(reason, *arguments)
@@ -74,6 +80,10 @@ class Files(ReplaceTest):
         session = self.login("a")
         self.assertEqual(self.recover(moved), "restored restored missing")
         self.assertRegex(" ".join(self.result["notes"]), "second can still be read.*scratch has no backup")
+        self.assertIn("disk goes to the file system of its backups", " ".join(self.result["notes"]))
+        self.assertIn(f"data_dir: {self.data}\n", self.config.read_text())
+        self.assertIn("lacks the LUN's mark", self.holdfast("lun", "set", "disk", f"path={new}/typo.img").err)
+        self.assertNotIn("typo", self.config.read_text())
         self.does(session, "second", "fill", 0, 512, 3)
         self.assertEqual([lun["state"] for lun in self.luns().values()], ["offline", "ready", "offline", "absent"])
         for name in "disk", "quorum":
@@ -116,6 +126,46 @@ class Files(ReplaceTest):
         self.assertEqual(self.recover(f"disk={self.data}/other.img", "--hosts-restarted"), "restored")
         self.assert_restored([1, 2, 2])
 
+    def test_the_restore_finds_damage(self):
+        self.text("backup", "run", "job")
+        self.restart_without("disk.img")
+        image = max(self.to.glob("disk/*.qcow2"))
+        image.write_bytes(image.read_bytes().replace(b"\2" * 512, b"\3" * 512))
+        arguments = f"{self.data}/disk.img={self.data}/new.img", "--hosts-restarted"
+        self.assertIn("damaged", self.attempt("--plan", self.plan(*arguments)["id"], *arguments).err)
+        self.assertIn("damaged", self.attempt().err)
+        self.assertIn("read the plan", self.attempt(*arguments).err)
+        self.assertEqual(self.recover(*arguments), "restored")
+        self.assert_restored([1, 2, 2])
+
+
+class BadSector(ReplaceTest):
+    def store(self):
+        return f'{super().store()}, filters: "fault:op=read,off=4096,len=512,while={self.dir}/bad"'
+
+    def is_refused_under_writes(self, session, *arguments):
+        self.does(session, "second", "fill", 0, 512, 3)
+        before = self.config.read_text()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            command = pool.submit(self.attempt, "--plan", self.plan(*arguments)["id"], *arguments)
+            while not concurrent.futures.wait([command], 0.05).done:
+                self.does(session, "second", "fill", 0, 512, 3)
+        self.assertIn("LUN second is in use", command.result().err)
+        self.assertEqual(self.config.read_text(), before)
+
+    def test_a_host_still_writes(self):
+        with mock.patch.dict(os.environ, HOLDFAST_WRITER_QUIET_MS="3600000"):  # no stall makes the host quiet
+            self.restart_without()
+        session, moved = self.login("a"), f"second={self.data}/new.img"
+        self.is_refused_under_writes(session, moved, "--force")
+        (self.dir / "bad").touch()
+        self.assertRegex(self.ask(session, "second", "28000000000800000100"), "^[34]/")
+        self.assertIn("second is still served", str(self.plan(moved)["notes"]))
+        self.is_refused_under_writes(session, moved)
+        (self.data / "second.img").rename(self.data / "gone.img")  # as after a lazy unmount
+        self.assertFalse(self.plan(moved)["luns"][0]["readable"])
+        self.is_refused_under_writes(session, moved, "--hosts-restarted")
+
 
 class FailingFileSystem(ReplaceTest):
     def configuration(self):
@@ -125,6 +175,13 @@ class FailingFileSystem(ReplaceTest):
         self.addCleanup(run, "umount", "-l", self.data)
         shutil.chown(self.data, "daemon")
         return super().configuration()
+
+    def test_the_mount_is_forgotten(self):
+        self.stop()
+        run("umount", "-l", self.data)
+        self.addCleanup(run, "mount", "-t", "tmpfs", "none", self.data)
+        self.start_daemon()
+        self.is_refused(f"this server had a file system on {self.data}")
 
     def test_it_stays_mounted(self):
         self.text("snapshot", "create", "disk", "before")
@@ -146,7 +203,7 @@ class SmallDrives(Drives):
         self.kinds = enumerate([("2M", "512"), ("3M", "512"), ("2M", "512"), ("1M", "512"), ("2M", "4096")])
         super().__init__(test, pathlib.Path("/"), test.dir, 5)
 
-    def attach(self):
+    def attach(self, _):
         n, (size, sector) = next(self.kinds)
         run("truncate", "-s", size, self.test.dir / f"drive{n}")
         device = loop.attach("--sector-size", sector, self.test.dir / f"drive{n}")
@@ -163,19 +220,31 @@ class Devices(ReplaceTest):
         return "path: /dev/slot"
 
     def test_a_new_device_under_the_old_name(self):
-        _, new, other, small, native = self.drives.paths
+        old, new, other, small, native = self.drives.paths
         self.text("lun", "add", "kvm", "other", f"path={other}")
         pathlib.Path(new).write_text("data without a signature")
         self.stop()
         run("ln", "-sf", new, "/dev/slot")
         self.start_daemon()
         self.is_refused("contains data.*second=overwrite")
+        self.is_refused("is the device from which second was served", f"second={old}", "second=overwrite")
+        self.assertIn("may have newer data", str(self.plan(f"second={old}", "second=overwrite", "--force")["forced"]))
         self.is_refused("smaller than", f"second={small}")
         self.is_refused("sectors of 4096", f"second={native}")
         self.text("lun", "offline", "other")
         self.is_refused("belongs to LUN other", f"second={other}", "second=overwrite")
         self.text("lun", "remove", "--force", "other")
         self.is_refused("has the data of LUN other", f"second={other}", "second=overwrite")
+
+        # Before the repeat, the new drive vanishes, and a third drive gets its name.
+        with self.unreadable_backup("second"):
+            self.assertIn("incomplete", self.attempt("--plan", self.plan("second=overwrite")["id"], "second=overwrite").err)
+        os.rename(new, "/dev/away")
+        self.assertIn("wwn-1: No such file", self.attempt().err)
+        os.rename(native, new)
+        self.assertIn("not what the plan has found", self.attempt().err)
+        self.assertEqual(os.stat(new).st_uid, 0)
+        os.rename("/dev/away", new)
         self.assertEqual(self.recover("second=overwrite"), "restored")
         self.assertEqual(self.drives.protected(), [1])
         self.text("lun", "online", "second")
@@ -194,6 +263,7 @@ class Hanging(ReplaceTest):
         session.send(NUMBERS["second"], *nexus.COMMANDS["fill"]("0", "512", "3"))
         soon(lambda: self.luns()["second"]["state"] == "hung")
         self.is_refused("second does not respond")
+        self.assertIn("no disk has lost", self.attempt("second=skip").err)
 
 
 class Gateway(GatewayTest):
@@ -207,8 +277,12 @@ class ChosenTime(RecoverTest):
         at = "--at", time.strftime("%F %TZ", time.gmtime(good))
         soon(lambda: time.time() > good + 1.1)  # time(2) lags by a clock tick
         self.text("config", "set", "notify=true planted")
+        self.text("lun", "add", "kvm", "later", "path=later.img", "size=1M")
+        self.text("backup", "set", "job", "luns=disk,second,later")
         self.text("backup", "run", "job")
         self.lose("data/second.img", "data/quorum.img")
+        self.assertIn("later has later backups", " ".join(self.findings("note", self.repository, *at)))
+        self.assertIn("is in the future", " ".join(self.findings("note", self.repository, "--at", "2200-01-01")))
         generation = str(self.plan(self.repository)["copy"]["generation"])
         self.assertIn("For older data, add --at", " ".join(self.plan(self.repository, "--generation", generation)["notes"]))
         self.is_refused("disk has survived, so it has its newest data", self.repository, *at)

@@ -15,8 +15,9 @@ static bool refuse_set_up(struct recover *r, const char *evidence)
 		return txn_fail(&r->error, TXN_EXISTS, "%s is in use (expected a new directory)",
 				r->rehearsal);
 	return txn_fail_advice(&r->error, TXN_EXISTS,
-			       "use 'holdfast backup restore' for single disks, or --rehearsal. To "
-			       "undo 'holdfast init', see 'Starting over' in docs/recovery.md",
+			       "use 'holdfast storage replace' for a dead drive, 'holdfast backup "
+			       "restore' for older data, or --rehearsal. To undo 'holdfast init', "
+			       "see 'Starting over' in docs/recovery.md",
 			       "this server is set up already: it has %s", evidence);
 }
 

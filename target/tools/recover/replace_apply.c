@@ -140,8 +140,10 @@ static bool install_plan(struct recover *r)
 	json_object_set_new(r->plan, "cloning",
 			    json_sprintf(CONFIG_LOST "%.8s", json_string_value(random)));
 	json_decref(random);
+	/* A host that repeats its write to a dead disk disproves --hosts-restarted. */
 	json_array_foreach(json_object_get(r->plan, "luns"), i, lun)
-		if (recover_fate(lun) == FATE_RESTORED && member_is_true(lun, "readable") &&
+		if (recover_fate(lun) == FATE_RESTORED &&
+		    (member_is_true(lun, "readable") || r->hosts_restarted) &&
 		    !txn_await_unused(r->daemon, json_get_text(lun, "name"), &r->error))
 			return false;
 	if (store_plan(r) && commit_edit(r, replace_edit_offline))

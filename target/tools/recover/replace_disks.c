@@ -68,22 +68,27 @@ static bool hangs(const struct config_lun *l, const json_t *status)
 	       !look_answers(l->path, LOOK_REFUSE_MS);
 }
 
-static bool is_lost(const struct config_lun *l, const json_t *status)
-{
-	static const char *const states[] = { "wrong_disk", "io_errors", "failed", "shrunk", NULL };
-	int err;
+enum condition {
+	DISK_WORKS,
+	DISK_FAILING, /* it counts as lost, but hosts may still use it */
+	DISK_DEAD,
+};
 
-	for (const char *const *state = states; *state; state++)
-		if (member_is(status, "state", *state))
-			return true;
+static enum condition condition_of(const struct config_lun *l, const json_t *status)
+{
+	const int err = read_first_data(l->path);
+
 	if (l->cloning)
-		return config_is_lost(l->cloning);
-	err = read_first_data(l->path);
-	/* A file that was moved or deleted while it is open still has the newest data. */
-	if (err == ENOENT)
-		return !member_is_true(status, "served") || is_below(l->path, "/dev");
-	return err == EIO || err == ENXIO || err == ENODEV || err == ENOMEDIUM || err == EUCLEAN ||
-	       err == ESTALE;
+		return config_is_lost(l->cloning) ? DISK_DEAD : DISK_WORKS;
+	if (member_is(status, "state", "wrong_disk") || err == EIO || err == ENXIO ||
+	    err == ENODEV || err == ENOMEDIUM || err == EUCLEAN || err == ESTALE ||
+	    (err == ENOENT && !member_is_true(status, "served")))
+		return DISK_DEAD;
+	if (member_is(status, "state", "io_errors") || member_is(status, "state", "failed") ||
+	    member_is(status, "state", "shrunk"))
+		return err == ENOENT ? DISK_DEAD : DISK_FAILING;
+	/* An open file that was moved or deleted has the newest data. So has a renamed volume. */
+	return err == ENOENT && is_below(l->path, "/dev") ? DISK_FAILING : DISK_WORKS;
 }
 
 static json_t *add_disk(struct recover *r, const struct config_lun *l, const json_t *status)
@@ -107,7 +112,9 @@ static void examine_lun(struct recover *r, const struct config_lun *l, const jso
 	const char *name = l->name, *given = recover_lun_argument(r, name, NULL);
 	const bool named = recover_lun_argument(r, name, "overwrite") || given;
 	json_t *path = given ? json_text(given) : recover_map(r, l->path), *lun;
-	const bool hung = hangs(l, status), lost = !hung && is_lost(l, status);
+	const bool hung = hangs(l, status);
+	const enum condition condition = hung ? DISK_WORKS : condition_of(l, status);
+	const bool lost = condition != DISK_WORKS;
 
 	if (hung) {
 		recover_offer(
@@ -120,7 +127,7 @@ static void examine_lun(struct recover *r, const struct config_lun *l, const jso
 	} else if (lost || named) {
 		lun = add_disk(r, l, status);
 		json_object_set(lun, "path", path);
-		json_put_bool(lun, "readable", !lost);
+		json_put_bool(lun, "readable", condition != DISK_DEAD);
 		json_put_bool(lun, "online", l->online || l->cloning || named);
 	} else if (strcmp(json_string_value(path) ?: l->path, l->path) != 0) {
 		recover_note(r,
@@ -128,6 +135,12 @@ static void examine_lun(struct recover *r, const struct config_lun *l, const jso
 			     "; %s=PATH restores it too",
 			     name, l->path, name);
 	}
+	if (condition == DISK_FAILING)
+		recover_note(
+			r,
+			"%s is still served, and may have readable data that is newer than its "
+			"backup" USAGE "; %s=skip leaves the LUN out",
+			name, name);
 	if (named && !hung && !lost)
 		recover_doubt(r,
 			      "%s can still be read, and its backup is older" USAGE
@@ -158,17 +171,29 @@ bool replace_find_disks(struct recover *r, const json_t *statuses)
 
 /* ---- their new places ------------------------------------------------------------------------ */
 
-/* The daemon would refuse it, but only after the LUN has left its old storage. */
-static void check_no_other_mark(struct recover *r, const json_t *lun, const char *path)
+/* A device can come back under another name, or under that of another LUN's device. */
+static void check_mark(struct recover *r, const json_t *lun, const struct config_lun *l, bool blank)
 {
+	const char *path = json_get_text(lun, "path");
 	struct disk_mark m;
 	uint8_t uuid[16];
 	bool copied;
+	const int err = mark_get(path, r->old->state_dir, &m, &copied);
 
-	if (!mark_get(path, r->old->state_dir, &m, &copied) &&
-	    text_uuid(json_get_text(lun, "uuid"), uuid) && memcmp(m.uuid, uuid, sizeof(uuid)) != 0)
+	if (err == -ENODATA || !recover_io(r, err, "read the mark of", path) ||
+	    !text_uuid(json_get_text(lun, "uuid"), uuid))
+		return;
+	/* The daemon would refuse it, but only after the LUN has left its old storage. */
+	if (memcmp(m.uuid, uuid, sizeof(uuid)) != 0)
 		recover_obstacle(r, "%s has the data of LUN %s: choose another device", path,
 				 basename(m.lun));
+	else if (!blank && m.version)
+		recover_doubt(
+			r,
+			"%s is the device from which %s was served, so it may have newer data "
+			"than the backup. If it works, make it the LUN's path instead" USAGE
+			", with 'holdfast lun set'. --force accepts the loss of that data",
+			path, l->name);
 }
 
 static void judge_device(struct recover *r, json_t *lun, struct config_lun *l, dev_t dev)
@@ -176,25 +201,30 @@ static void judge_device(struct recover *r, json_t *lun, struct config_lun *l, d
 	const char *path = json_get_text(lun, "path"), *name = l->name;
 	const bool overwrite = recover_lun_argument(r, name, "overwrite");
 	char *own = l->path;
-	struct device_verdict v;
+	struct device_verdict v, contents;
 	struct device_id id;
 	struct look f;
+	bool usable, blank;
 
 	/* The new drive may have the name of the old one, which is not to count as in use. */
 	l->path = NULL;
-	if (!device_examine_with_data(path, r->cfg, &v))
+	usable = device_examine_with_data(path, r->cfg, &v);
+	blank = usable && device_examine(path, r->cfg, NULL, &contents) && contents.blank;
+	if (!usable)
 		recover_offer(recover_obstacle(r, "%s cannot take %s: %s", path, name, v.obstacle),
 			      name, "");
-	else if (!overwrite && (!device_examine(path, r->cfg, NULL, &v) || !v.blank))
+	else if (!overwrite && !blank)
 		recover_offer(recover_obstacle(r,
 					       "%s cannot take %s: %s" USAGE
 					       ". Add %s=overwrite to erase it, or %s=PATH",
 					       path, name,
-					       *v.obstacle ? v.obstacle : "it contains data", name,
-					       name),
+					       *contents.obstacle ? contents.obstacle
+								  : "it contains data",
+					       name, name),
 			      name, "overwrite", "");
 	l->path = own;
-	check_no_other_mark(r, lun, path);
+	if (usable)
+		check_mark(r, lun, l, blank);
 	look_here(&(const struct config_lun){ .path = (char *)path }, &f);
 	if (f.block > l->block_size)
 		recover_obstacle(r, "%s has sectors of %u bytes, but %s has blocks of %u", path,
@@ -264,6 +294,22 @@ static void plan_snapshots(struct recover *r, json_t *lun, const struct config_l
 			     l->name);
 }
 
+/* A stopgap there is valid, but it may also come from a typo or a forgotten mount. */
+static void note_poor_place(struct recover *r, const json_t *lun)
+{
+	const char *name = json_get_text(lun, "name"), *source = json_get_text(lun, "source");
+	json_t *backups = *source == '/' ? replace_mount_of(PATH_IN(source, name)) : NULL;
+
+	if (member_is(lun, "mount", "/"))
+		recover_note(r, "%s goes to the root file system, which hosts could fill", name);
+	if (json_equal(backups, json_object_get(lun, "mount")))
+		recover_note(r,
+			     "%s goes to the file system of its backups, so one failure would "
+			     "destroy both",
+			     name);
+	json_decref(backups);
+}
+
 static void plan_disk(struct recover *r, json_t *lun)
 {
 	const char *name = json_get_text(lun, "name");
@@ -283,6 +329,7 @@ static void plan_disk(struct recover *r, json_t *lun)
 	} else if (judge_place(r, lun, l)) {
 		check_reservations(r, lun);
 		plan_snapshots(r, lun, l);
+		note_poor_place(r, lun);
 	} else {
 		recover_set_fate(lun, FATE_UNCLEAR);
 	}

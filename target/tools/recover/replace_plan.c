@@ -43,17 +43,21 @@ static json_t *load_stored(struct recover *r, const char *name)
 	return plan;
 }
 
+static bool is_waiting(const struct recover *r, const json_t *stored, const json_t *lun)
+{
+	const struct config_lun *l = config_lun_named(r->old, json_get_text(lun, "name"));
+
+	return l && l->cloning && member_is(stored, "cloning", l->cloning);
+}
+
 static bool has_waiting_lun(const struct recover *r, const json_t *stored)
 {
 	json_t *lun;
 	size_t i;
 
-	json_array_foreach(json_object_get(stored, "luns"), i, lun) {
-		const struct config_lun *l = config_lun_named(r->old, json_get_text(lun, "name"));
-
-		if (l && l->cloning && member_is(stored, "cloning", l->cloning))
+	json_array_foreach(json_object_get(stored, "luns"), i, lun)
+		if (is_waiting(r, stored, lun))
 			return true;
-	}
 	return false;
 }
 
@@ -68,16 +72,66 @@ static bool is_repeat_of(const struct recover *r, const json_t *stored)
 		json_equal(r->sources, json_object_get(stored, "sources")));
 }
 
+static bool has_damaged_version(const struct recover *r, const json_t *lun)
+{
+	json_t *rq = json_pack("{s:s, s:s, s:s, s:s}", "cmd", "backup versions", "source",
+			       json_get_text(lun, "source"), "name", json_get_text(lun, "backup"),
+			       "version", json_get_text(lun, "version"));
+	struct txn_error e = { TXN_OK };
+	json_t *job = NULL, *versions = NULL;
+	bool damaged;
+
+	if (txn_job_run(r->daemon, rq, TXN_UNTIL_DONE, &job, &e))
+		versions = json_object_get(txn_job_output(job, &e), "versions");
+	damaged = *json_get_text(json_last(versions), "damaged");
+	txn_error_free(&e); /* the restore reports it */
+	json_decref(job);
+	return damaged;
+}
+
+/* A restore can find damage, and would then fail at each repeat. */
+static bool needs_other_version(const struct recover *r, const json_t *stored)
+{
+	json_t *lun;
+	size_t i;
+
+	/* Without the arguments, a new plan would also lack their --at. */
+	if (r->plan_id ||
+	    !json_equal(json_object_get(r->plan, "choices"), json_object_get(stored, "choices")))
+		return false;
+	json_array_foreach(json_object_get(stored, "luns"), i, lun)
+		if (is_waiting(r, stored, lun) && has_damaged_version(r, lun))
+			return true;
+	return false;
+}
+
+/* An unfinished plan has changed the paths already, so its mappings may match nothing now. */
+static void accept_applied_mappings(struct recover *r, const json_t *stored)
+{
+	json_t *m;
+	size_t i;
+
+	json_array_foreach(r->mappings, i, m) {
+		json_t *text =
+			json_sprintf("%s=%s", json_get_text(m, "from"), json_get_text(m, "to"));
+
+		if (json_has_text(json_object_get(stored, "choices"), json_string_value(text)))
+			json_put_bool(m, "used", true);
+		json_decref(text);
+	}
+}
+
 static void find_earlier_plan(struct recover *r)
 {
 	json_t *begun = load_stored(r, RECOVER_PLAN), *done = load_stored(r, RECOVER_DONE);
 
-	if (is_repeat_of(r, begun) &&
+	if (is_repeat_of(r, begun) && !needs_other_version(r, begun) &&
 	    (has_waiting_lun(r, begun) || (r->plan_id && member_is_true(begun, "installed"))))
 		r->stage = RECOVER_INSTALLED;
 	else if (r->plan_id && is_repeat_of(r, done))
 		r->stage = RECOVER_COMPLETE;
 	if (r->stage == RECOVER_NEW) {
+		accept_applied_mappings(r, begun);
 		/* The same loss for a second time must not get the ID of a finished plan. */
 		json_put_string(r->plan, "follows",
 				json_get_text(member_is_true(begun, "installed") ? begun : done,
@@ -92,11 +146,30 @@ static void find_earlier_plan(struct recover *r)
 
 /* ---- a new plan ------------------------------------------------------------------------------ */
 
+/* The format is that of tools/api/token.h. */
+static void check_token(struct recover *r, const json_t *file)
+{
+	json_t *token = json_loads(json_get_text(file, "text"), 0, NULL);
+	json_t *dir = recover_map(r, json_get_text(token, "directory"));
+
+	if (dir && !member_is(token, "directory", json_string_value(dir)))
+		recover_note(r, "%s reaches only disks in %s: replace it with a token for %s",
+			     json_get_text(file, "name"), json_get_text(token, "directory"),
+			     json_string_value(dir));
+	json_decref(dir);
+	json_decref(token);
+}
+
 /* It has the server's ID, and each disk's last size, device and mount point. */
 static bool read_own_copy(struct recover *r)
 {
 	const int err = recovery_copy_load(r->old->state_dir, RECOVERY_COPY_OWN, &r->copy);
+	json_t *file;
+	size_t i;
 
+	json_array_foreach(json_object_get(r->copy, "files"), i, file)
+		if (member_is(file, "kind", "api"))
+			check_token(r, file);
 	/* They follow a change only after a second, and would alter the ID of a reviewed plan. */
 	json_object_del(r->copy, "text");
 	json_object_del(r->copy, "files");
@@ -137,8 +210,16 @@ static void find_versions(struct recover *r, const char *place)
 
 static bool find_all_versions(struct recover *r)
 {
-	for (size_t i = 0; i < json_array_size(r->sources); i++)
-		find_versions(r, json_string_value(json_array_get(r->sources, i)));
+	for (size_t i = 0; i < json_array_size(r->sources); i++) {
+		const char *source = json_string_value(json_array_get(r->sources, i));
+
+		find_versions(r, source);
+		if (!recover_has_read(r, source))
+			recover_obstacle(r,
+					 "%s has no backups" USAGE
+					 ". To restore to that place, write OLD=NEW or LUN=PATH",
+					 source);
+	}
 	for (unsigned i = 0; i < r->old->nbackups; i++)
 		find_versions(r, r->old->backups[i].to);
 	return !r->error.kind;
