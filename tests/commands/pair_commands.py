@@ -178,6 +178,19 @@ class Commands(PairTest):
         self.state(**ACTIVE, report={"problems": ["this server has no working link"]})
         self.assertIn("a cannot take over: a has no working link", self.pair("status").out)
 
+    def test_the_support_file(self):
+        self.cib = self.cib.replace("<constraints>", '<nvpair name="password" value="Zq7-fence"/><constraints>')
+        self.stand_in("journalctl", 'echo "$@"')
+        for state, configuration in ({}, "missing"), (ACTIVE, 'secret: ""'):
+            self.state(**state)
+            if state:
+                self.b.file("/srv/holdfast").mkdir()
+                self.b.file("/srv/holdfast/holdfast.yaml").write_text("discovery_auth: {user: d, secret: Zq7-discovery}\n"
+                                                                      "targets: [{name: 'iqn.2026-11.com.example:data'}]\n")
+            text = self.b.holdfast("support", "-", HOLDFAST_PROC_DRBD="/run/drbd").out
+            self.assertRegex(text, f"(?s)= pair =+\nSERVER.*replica: in sync.*holdfast-monitor.*configuration file =+[^=]*{configuration}")
+            self.assertNotIn("Zq7", text)
+
     def test_no_pair(self):
         self.assertEqual(self.pair("status --json").json()["error"]["code"], "refused")
 

@@ -79,11 +79,14 @@ notifications:
         soon(lambda: copy.exists() and key[2] in copy.read_text())
         self.assertIn(secret("hook"), self.holdfast("snapshot", "create", "disk", "s").err)
         self.holdfast("notify", "test")
+        self.holdfast("backup", "add", "share", f"to=//u:{secret('share')}@nas/backup", "luns=disk")  # a local path
+        soon(lambda: secret("share") in self.daemon.text())
         soon(lambda: secret("hook") in self.daemon.text())
         # The daemon logs none of these, but a library or a later version could.
         logged = [*map(secret, ["chap", "previous", "file", "mutualfile"]), json.dumps(f'{MARK}"mutu\\al{MARK}'), f"a {MARK}x b", *key,
                   token[0], CEPH_KEY, f"https://{secret('host')}/{secret('old')}", f"smtps://u:{secret('old')}@mail",
-                  f'password="{MARK} {MARK}"', f"by webhook has failed: curl: (6) Could not resolve host: {secret('host')}"]
+                  f'password="{MARK} {MARK}"', f"by webhook has failed: curl: (6) Could not resolve host: {secret('host')}",
+                  f"alias: data secret:{secret('folded')}", f'log_level: found "{secret("cut off")}']
         sections = self.collect(logged=logged)
         self.assertEqual((self.incomplete, [text for text in (token[1], *key) if text in str(sections)]), ([], []))
         self.has(sections, {"status": "ready", "history": "start", "reservation history": "RESERVE", "witness history": "RESERVE",
@@ -112,6 +115,12 @@ class Files(CommandTest):
         self.assertEqual((file.stat().st_mode & 0o777, "name: disk" in text), (0o600, True))
         self.assertIn("File exists (expected a new file", self.refused(1, "file", "support", file))
         self.assertEqual(file.read_text(), text)
+
+    def test_a_line_that_is_cut_off_is_left_out(self):
+        (self.dir / "journalctl").write_text(f"#!/bin/sh\nprintf 'whole\\n{MARK}'; exit 1\n")
+        (self.dir / "journalctl").chmod(0o755)
+        self.assertIn("===== log =====\n[exit status 1]\nwhole\n\n=",
+                      self.text("support", "-", environment=[f"PATH={self.dir}:{os.environ['PATH']}"]))
 
     def test_a_full_file_system(self):
         self.need_mounts()

@@ -23,11 +23,11 @@ static const char *const patterns[] = {
 	"found (\\\\*\"[^\"]*)$",
 	":[0-9]+: (.+): unknown key",
 	"https?://([^ \"]+)",
-	"://([^ ]+)@",
+	"//([^ ]+)@",
 	/* an API token, a Ceph key, and credentials in the messages of other programs */
 	"holdfast\\.[^ ]+\\.([0-9a-f]{64})",
 	"(AQ[A-Za-z0-9+/]{36}==)",
-	"(password|passwd|secret|CHAP_R)=(\"[^\"]*\"|[^ ]+)",
+	"(password|passwd|secret|CHAP_R)[=:](\"[^\"]*\"|[^ ]+)",
 };
 
 struct marked {

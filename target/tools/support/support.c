@@ -46,6 +46,9 @@ static const struct source {
 	/* Pacemaker starts the daemon without a unit. */
 	{ "log", .script = JOURNALCTL "-n 5000 SYSLOG_IDENTIFIER=holdfastd + "
 				      "SYSLOG_IDENTIFIER=holdfast-api + UNIT=holdfast.service" },
+	/* Not Pacemaker's other daemons: they quote fence agents, which have passwords. */
+	{ "log of the pair", .optional = true,
+	  .script = JOURNALCTL "-n 500 -t holdfast-monitor -t pacemaker-schedulerd -t corosync" },
 	{ "kernel log", .script = JOURNALCTL "-n 500 -p warning _TRANSPORT=kernel",
 	  .optional = true },
 };
