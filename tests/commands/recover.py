@@ -73,13 +73,15 @@ class Survivors(RecoverTest):
 
     def test_an_address_in_another_network(self):
         self.text("portal", "set", "net", "networks=127.0.0.0/24")
+        self.text("host", "set", "a", "script_networks=127.0.0.0/24")
         self.lose()
         self.assertIn("needs its new script", str(self.plan(self.data, "127.0.0.1=127.0.0.2")["notes"]))
         self.assertNotIn("needs its new script", str(self.plan(self.data)["notes"]))
         moved = self.data, "127.0.0.1=127.0.1.1"
         self.is_refused("none from its own network", *moved)
         self.assertEqual(list(self.findings("doubt", *moved).values()), [["127.0.0.0/24="]])
-        self.plan(*moved, "127.0.0.0/24=127.0.1.0/24")
+        self.recover(*moved, "127.0.0.0/24=127.0.1.0/24")
+        self.assertIn("127.0.1.1:", self.text("host", "script", "a"))
 
     def test_a_file_needs_its_mark_or_its_name(self):
         self.lose()

@@ -5,7 +5,7 @@
 
 /* By their names, in any section. The `path` of a LUN is mapped with its disk. */
 static const struct setting {
-	const char *key, *kind;
+	const char *key, *kind; /* no kind: the plan does not list it */
 	bool mapped;
 	bool secret; /* a URL of which only the host is shown */
 } settings[] = {
@@ -22,6 +22,7 @@ static const struct setting {
 	{ "address", "listen", true },
 	{ "listen", "listen", true },
 	{ "networks", "listen", true },
+	{ "script_networks", .mapped = true },
 	{ "to", "outgoing", true },
 	{ "smtp", "outgoing" },
 	{ "mail_to", "outgoing" },
@@ -161,7 +162,7 @@ void recover_list_settings(struct recover *r)
 	for (unsigned i = 0; i < c->nportals; i++)
 		list_portal(r, i);
 	for (const struct setting *s = settings; s->key; s++)
-		for (unsigned i = 0; recover_node(r, i); i++)
+		for (unsigned i = 0; s->kind && recover_node(r, i); i++)
 			list_key(r, i, s);
 	for (unsigned i = 0; i < c->nhosts; i++)
 		recover_add(r, "hosts", json_text(c->hosts[i].name));
