@@ -18,7 +18,8 @@ class Wiring(GuideTest):
     INIT = ""
 
     def test_wiring(self):
-        self.shell("""ip link add n1 up type veth peer n2; ip link set n2 up; ip address add 10.88.0.1/16 dev n1
+        self.shell("""ip link add n1 up type veth peer n2; ip link set n2 up
+            ip address add 10.88.0.1/16 dev n1; ip address add 10.88.0.2/16 dev n2
             ip address add 10.88.1.1/24 dev n1; ip address add 10.88.1.2/24 dev n2; ip address add 10.88.2.1/24 dev n2""")
         self.check_init()
         self.run_guide("direct-cables", "server")
@@ -32,6 +33,8 @@ class Wiring(GuideTest):
         for networks, reason in ("10.77.2.0/24", "storage networks"), ("10.77.1.0/24,", "bad network ''"):
             done = self.attempt(f"{INIT} --network 10.77.1.0/24 --host a={PREFIX}:a,{networks}")
             self.assertEqual((done.returncode, reason in done.stdout, self.config.exists()), (2, True, False), done)
+        self.assertIn('script_networks: ["10.77.1.0/24"]',
+                      self.shell(f"{INIT} --dry-run --network 10.77.1.1/24 --host a={PREFIX}:a,10.77.1.1/24"))
         for second, warns in ("1.2", True), ("1.100", True), ("2.1", False):
             said = self.shell(f"{INIT} --dry-run --host a={PREFIX}:a --network 10.88.1.1/24 --network 10.88.{second}/24")
             self.assertEqual(f"warning: 10.88.1.1 and 10.88.{second} are in one subnet" in said, warns, said)
@@ -43,7 +46,8 @@ class Wiring(GuideTest):
         self.assertEqual(networks_in(self.text("host", "script", "a", "network=10.77.4.0/24,10.77.1.0/24")), "14")
         self.assertIn("no portal in 10.77.5.0/24",
                       self.refused(2, "bad_argument", "host", "script", "a", "network=10.77.5.0/24,10.77.1.0/24"))
-        self.text("host", "set", "a", "script_networks=10.77.1.0/24,10.77.5.0/24")
+        said = self.shell("holdfast host set a script_networks=10.77.1.0/24,10.77.2.11,10.77.5.0/24")
+        self.assertEqual(re.findall("no portal is in (.*?),", said), ["10.77.2.11/32", "10.77.5.0/24"])
         self.assertIn("correct the host's key script_networks", self.refused(1, "refused", "host", "script", "a"))
         self.text("host", "set", "a", "script_networks=")
         self.assertEqual(networks_in(self.text("host", "script", "a")), "1234")
@@ -53,16 +57,15 @@ class Wiring(GuideTest):
         self.assertEqual(networks_in(self.text("host", "script", "hv")), "23")
 
     def check_hosts_without_steps(self):
-        for path in ("hv", "data", 2), ("hv", "data", 3), ("a", "data", 1):
+        for path in ("hv", "data", 2), ("hv", "data", 3), ("a", "data", 1), ("b", "quorum", 3), ("b", "quorum", 4):
             self.log_in(*path)
-        soon(lambda: len(self.request(cmd="host paths")["paths"]) == 3)
+        soon(lambda: [path["state"] for path in self.request(cmd="host paths")["paths"]].count("up") == 5)
         self.assertEqual(self.steps("lun offline --dry-run shared"), [])
 
     def check_paths(self):
         self.log_in("a", "data", 2)
-        for target in "data", "quorum":
-            for network in 3, 4:
-                self.log_in("b", target, network)
+        for network in 3, 4:
+            self.log_in("b", "data", network)
         self.run_guide("direct-cables", "paths", wait=True)
         self.assertEqual([(host["state"], host["expected_paths"]) for host in self.json("host", "list")["hosts"]], [("ok", 2)] * 3)
 
@@ -81,6 +84,7 @@ class Wiring(GuideTest):
         self.assertEqual(self.steps("lun delete --force shared"), removal)
 
     def check_portals(self):
+        self.assertIn("a host with script_networks, such as a,", self.shell("holdfast portal add --dry-run 10.88.1.1/24"))
         for command, warns in (("add 10.88.1.1/24", False), ("add port listen=10.88.1.1:3270", False), ("add 10.88.2.1/24", False),
                                ("add --dry-run 10.88.1.2/24", True), ("set port listen=10.88.1.2:3260", True)):
             self.assertEqual("are in one subnet" in self.shell(f"holdfast portal {command}"), warns, command)

@@ -200,6 +200,14 @@ class Behind(ClusterTest):
         self.assertEqual(self.standby.request(cmd="cluster config", name="api/")["files"], {"api/note": "text"})
         self.assertTrue(self.standby.request(cmd="lun purge", name="old")["purged"])
 
+    def test_stored_script_networks_are_read(self):
+        stored = pathlib.Path(__file__).with_name("shared-config-1-networks.json").read_text().replace("CEPH", str(self.ceph))
+        self.commit_unchecked(**json.loads(stored))
+        first = self.gateways[0]
+        self.pass_time_until(lambda: "127.0.0.2:" in first.holdfast("host", "script", "c").out)
+        self.assertNotIn("127.0.0.1:", first.text("host", "script", "c"))
+        self.assertNotIn("no portal", str(first.json("host", "set", "c", "script_networks=127.0.0.2")))
+
 
 class Commands(ClusterTest):
     def test_snapshots_clones_and_rollback_at_the_standby(self):

@@ -295,13 +295,20 @@ json_t *init_network_list(const char *list, struct txn_error *e)
 {
 	json_t *networks = json_array();
 	struct login_network parsed;
-	char text[100], why[200];
+	char text[100], first[INET6_ADDRSTRLEN];
 
 	do {
 		const size_t len = strcspn(list, ",");
+		char why[200] = "";
+		bool whole;
 
 		(void)snprintf(text, sizeof(text), "%.*s", (int)len, list);
-		if (!text_network(text, &parsed, why, sizeof(why))) {
+		whole = text_network(text, &parsed, why, sizeof(why));
+		if (!whole && *why) { /* ADDRESS/BITS, as for --network */
+			const int bits = text_of_network(&parsed, first);
+
+			(void)snprintf(text, sizeof(text), "%s/%d", first, bits);
+		} else if (!whole) {
 			txn_fail(e, TXN_BAD_ARGUMENT,
 				 "bad network '%s' (expected one such as 192.0.2.0/24, or several "
 				 "with commas)",

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Part of ops.h: adds, changes and removes the entries of the section `hosts`. */
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
+#include "target/config/config_text.h"
 #include "target/iscsi/name.h"
 #include "target/tools/txn/txn_edit.h"
 
@@ -110,6 +112,40 @@ void txn_note_unnamed(struct txn *t, const struct config *cfg, const struct logi
 		h->name, h->name, h->name);
 }
 
+/* The file does not have the addresses of a wildcard portal, or of other gateways. */
+static bool may_have_portal_in(const struct config *cfg, const struct login_network *network)
+{
+	struct login_network own;
+	char why[200];
+
+	for (unsigned i = 0; i < cfg->nportals; i++) {
+		const struct config_portal *p = &cfg->portals[i];
+
+		if (p->address || !strcmp(p->host, "0.0.0.0") || !strcmp(p->host, "::") ||
+		    !text_network(p->host, &own, why, sizeof(why)) ||
+		    access_from(network, 1, own.address))
+			return true;
+	}
+	return cfg->cluster.name != NULL;
+}
+
+/* No refusal, because the portal may be added next. */
+static void warn_of_script_networks(struct txn *t, const struct config *cfg,
+				    const struct login_host *h)
+{
+	char text[INET6_ADDRSTRLEN];
+
+	for (unsigned i = 0; h && i < h->nscript_networks; i++) {
+		const int bits = text_of_network(&h->script_networks[i], text);
+
+		if (!may_have_portal_in(cfg, &h->script_networks[i]))
+			txn_note_add(t,
+				     "WARNING: no portal is in %s/%d, so %s gets no login script "
+				     "(expected the server's storage networks in script_networks)",
+				     text, bits, h->name);
+	}
+}
+
 /*
  * After the edit of a host: none of its old or new initiators may silently fall back to a pattern,
  * lose the need for CHAP, or join a group that uses CHAP without a secret.
@@ -125,6 +161,7 @@ static bool check_host(struct txn *t, const struct config *before, const char *n
 	is = config_host_named(after, name);
 	check_logins(t, &c, was, NULL);
 	check_logins(t, &c, is, was);
+	warn_of_script_networks(t, after, is);
 	if (is && (!was || strcmp(was->group ?: "", is->group ?: "") != 0))
 		txn_note_unnamed(t, after, is);
 	config_free(after);

@@ -129,6 +129,19 @@ static void warn_of_shared_subnet(struct txn *t, const struct config *cfg, const
 	}
 }
 
+static void note_script_networks(struct txn *t, const struct config *cfg)
+{
+	for (unsigned i = 0; i < cfg->nhosts; i++) {
+		if (cfg->hosts[i].nscript_networks) {
+			txn_note_add(t,
+				     "a host with script_networks, such as %s, uses this portal "
+				     "only if that key has the portal's network",
+				     cfg->hosts[i].name);
+			return;
+		}
+	}
+}
+
 static bool check_portal(struct txn *t, const struct config *before, const char *name)
 {
 	struct config *after = txn_parse(t);
@@ -140,6 +153,7 @@ static bool check_portal(struct txn *t, const struct config *before, const char 
 		warn_of_shared_subnet(t, after, is->host);
 		txn_note_add(t,
 			     "'holdfast host script HOST' prints the script that adds this path");
+		note_script_networks(t, after);
 	}
 	config_free(after);
 	return !t->error.kind;
