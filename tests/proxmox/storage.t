@@ -54,6 +54,9 @@ sub portals ($scfg, @offered) {
 	is_deeply(portals({ server => 'nas', 'holdfast-portals' => 'a,[fd00::1],b:1' }, 'c:2'),
 		['a:3260', '[fd00::1]:3260', 'b:1'], 'configured portals');
 	refused('a bad portal', qr/invalid portal/, \&portals, { server => 'a' }, 'a/b:1');
+	PVE::Storage::Custom::Holdfast::System::put_line("$dir/node-etc/portals.portals", " c,d\ne:1");
+	is_deeply(portals({ server => 'nas', 'holdfast-portals' => 'a' }, 'b:2'),
+		['c:3260', 'd:3260', 'e:1'], "a node's own portals");
 }
 {
 	my $settings = 'PVE::Storage::Custom::Holdfast::Settings';

@@ -21,6 +21,7 @@ our %GIVEN;
 $PVE::Storage::CONFIG_FILE = "$GIVEN{dir}/storage.cfg";
 $PVE::Storage::Custom::Holdfast::Settings::SECRET_DIR = "$GIVEN{dir}/priv";
 $PVE::Storage::Custom::Holdfast::Settings::STATE_DIR = "$GIVEN{dir}/node-state";
+$PVE::Storage::Custom::Holdfast::Settings::NODE_DIR = "$GIVEN{dir}/node-etc";
 $PVE::Storage::Custom::Holdfast::System::RUN_DIR = "$GIVEN{dir}/node-run";
 $PVE::Storage::Custom::Holdfast::Login::NAME_FILE = "$GIVEN{dir}/initiatorname.iscsi";
 $PVE::Storage::Custom::Holdfast::Login::TIMEOUT = 120;

@@ -14,6 +14,7 @@ use PVE::Storage::Custom::Holdfast::System qw(put_line read_line valid);
 our @EXPORT_OK = qw(check_server check_update client forget learn login_of store_secrets %SECRETS);
 
 our $SECRET_DIR = '/etc/pve/priv/storage';
+our $NODE_DIR = '/etc/holdfast-proxmox';
 our $STATE_DIR = '/var/lib/holdfast-proxmox';
 
 # The sensitive properties, and the endings of their files.
@@ -92,8 +93,11 @@ sub forget ($storeid) {
 }
 
 # Returns the portals at which a node logs in, as ADDRESS:PORT. @offered are those of the target.
-sub portals ($scfg, @offered) {
-	my @portals = list_of($scfg->{'holdfast-portals'});
+# All nodes share $scfg, so a node with direct cables lists its own portals in a local file.
+sub portals ($storeid, $scfg, @offered) {
+	my $file = "$NODE_DIR/$storeid.portals";
+	my $own = do { local $/ = undef; read_line($file) };
+	my @portals = grep { length } list_of($own || $scfg->{'holdfast-portals'});
 	return uniq map { valid('portal', /:\d+\z/ ? $_ : "$_:3260", qr/(?:$HOST):\d+/a) }
 	  @portals ? @portals : @offered;
 }
@@ -105,7 +109,8 @@ sub login_of ($storeid, $scfg, @offer) {
 		username => valid('username', $scfg->{username}, qr/.+/),
 		password => secret($storeid, $scfg, 'password'),
 	};
-	return (valid('target name', $target, qr/\w[\w.:-]*/a), [portals($scfg, @offered)], $chap);
+	my @portals = portals($storeid, $scfg, @offered);
+	return (valid('target name', $target, qr/\w[\w.:-]*/a), \@portals, $chap);
 }
 
 # ---- the API
@@ -126,7 +131,7 @@ sub client ($storeid, $scfg, %options) {
 	return PVE::Storage::Custom::Holdfast::Client->new(
 		server => $server,
 		others => \@others,
-		aliases => [@offered ? addresses_of(portals($scfg, @offered)) : ()],
+		aliases => [@offered ? addresses_of(portals($storeid, $scfg, @offered)) : ()],
 		port => valid('port', $scfg->{port} // 3261, qr/\d+/a),
 		fingerprint => $scfg->{fingerprint},
 		token => secret($storeid, $scfg, 'holdfast-token'),
@@ -146,7 +151,8 @@ sub check_server ($storeid, $scfg) {
 	  if $status->{gateways};
 
 	my ($target, @offered) = offer_of($status, $client->server);
-	my @addresses = uniq named_addresses($scfg), addresses_of(portals($scfg, @offered));
+	my @addresses = uniq named_addresses($scfg),
+	  addresses_of(portals($storeid, $scfg, @offered));
 	for my $address (grep { $_ ne $client->server } @addresses) {
 		my $only = client($storeid, $scfg, only => $address, poll => 1);
 		eval { $only->call(GET => ['status']) }
