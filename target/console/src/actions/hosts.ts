@@ -12,18 +12,24 @@ const groupField = (hosts: Host[]): Field => ({
 	choices: [...choices([...new Set(hosts.flatMap(host => host.group ?? []))]), ["", "None, as for a recovery host"]],
 });
 
-function networksField(name: string, { script_networks: own = [] }: Host, portals: Portal[], help: string): Field {
+function networksField(name: string, { script_networks: own = [] }: Partial<Host>, portals: Portal[], help: string): Field {
 	const networks = [...new Set([...portals.flatMap(portal => portal.networks), ...own])];
 	return { name, label: "Networks", type: "several", choices: choices(networks), initial: own.join(","), help };
 }
 
-export function addHost(hosts: Host[]): Form {
+const DIRECT_HELP = "With direct cables, choose the networks that the host reaches. Without a choice, its script uses all networks.";
+
+export async function addHost(hosts: Host[]): Promise<Form> {
+	const { portals } = await ask<{ portals: Portal[] }>("portal list");
 	return {
 		title: "Add a host", verb: "Add",
-		fields: [nameField(), { name: "initiators", label: "IQN", help: IQN_HELP }, groupField(hosts)],
+		fields: [
+			nameField(), { name: "initiators", label: "IQN", help: IQN_HELP }, groupField(hosts),
+			networksField("script_networks", {}, portals, DIRECT_HELP),
+		],
 		command: values => (values.initiators
-			? { name: "host add", options: ["--generate"], args: [values.name, ...given(values, "initiators", "group")] }
-			: { name: "host add", args: [values.name, `group=${values.group}`] }),
+			? { name: "host add", options: ["--generate"], args: [values.name, ...given(values, "initiators", "group", "script_networks")] }
+			: { name: "host add", args: [values.name, `group=${values.group}`, ...given(values, "script_networks")] }),
 	};
 }
 
@@ -44,8 +50,7 @@ export async function editHost(host: Host): Promise<Form> {
 			help: "Windows shows it in iSCSI Initiator › Configuration, and Linux in /etc/iscsi/initiatorname.iscsi.",
 		},
 		{ ...groupField(hosts), initial: host.group ?? "" },
-		networksField("script_networks", host, portals,
-			"With direct cables, choose the networks that the host reaches. Without a choice, its script uses all networks."),
+		networksField("script_networks", host, portals, DIRECT_HELP),
 	];
 	return {
 		title: `Edit ${host.name}`, verb: "Save", fields: [pick, ...fields],

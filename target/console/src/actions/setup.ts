@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Command } from "../cli/command";
 import { completions } from "../cli/run";
-import { loadStorage } from "../cli/storage";
+import { loadStorage, type Storage } from "../cli/storage";
 import { choices, type Form, given } from "../forms/form";
 import { OTHER_STORE } from "../forms/storageInputs";
 import { IQN_HELP, MORE_STORAGE, PLATFORMS, storeInput } from "./fields";
@@ -20,18 +20,18 @@ export const upgrade = (): Form => ({
 	command: () => ({ name: "upgrade" }),
 });
 
-export const setUp = async (): Promise<Form> => ({
+const setUpForm = (networks: string[], storage: Storage): Form => ({
 	title: "Set up this server", verb: "Set up and start",
 	text: "Only these hosts get access, each with its own CHAP secret. They also get a witness (quorum) disk.",
 	fields: [
 		{ name: "--platform", label: "Platform", type: "select", choices: PLATFORMS },
 		{
-			name: "--network", label: "Networks", type: "several", required: true, choices: choices(await completions("init --network")),
+			name: "--network", label: "Networks", type: "several", required: true, choices: choices(networks),
 			help: "The addresses of this server that hosts connect to. Choose two for multipathing.",
 		},
 		{
 			name: "--host", label: "Hosts", type: "rows", required: true, columns: ["Host name", "IQN"], add: "Add another host",
-			help: IQN_HELP,
+			networks, help: IQN_HELP,
 		},
 		{
 			name: "--disk", label: "Disks", type: "rows", required: true, columns: ["Disk name", "Size or device"], add: "Add another disk",
@@ -39,7 +39,7 @@ export const setUp = async (): Promise<Form> => ({
 			help: "A thin disk needs a size, such as 500G or 2T, and takes space as hosts write. "
 				+ "An empty drive becomes one disk, but each of its snapshots is a full copy.",
 		},
-		{ name: "store", label: "File system", ...storeInput(await loadStorage(), false), help: "For thin disks and the witness." },
+		{ name: "store", label: "File system", ...storeInput(storage, false), help: "For thin disks and the witness." },
 		{ name: "--data-dir", label: "Directory", required: true, when: values => values.store === OTHER_STORE },
 		MORE_STORAGE,
 	],
@@ -52,3 +52,5 @@ export const setUp = async (): Promise<Form> => ({
 	followUp: START,
 	done: () => cockpit.location.go(["hosts"]),
 });
+
+export const setUp = async () => setUpForm(await completions("init --network"), await loadStorage());

@@ -19,8 +19,11 @@ export type Input =
 	| { type: "store"; withDevices: boolean }
 	/** Only advice, without a value. */
 	| { type: "more-storage" }
-	/** One line of LEFT=RIGHT for each row. withDevices: RIGHT can be chosen from the empty devices. */
-	| { type: "rows"; columns: [string, string]; add: string; withDevices?: boolean };
+	/**
+	 * One line of LEFT=RIGHT for each row. withDevices: RIGHT can be chosen from the empty devices.
+	 * networks: the rows are hosts, and with direct cables a line ends with ,NETWORK for each chosen one.
+	 */
+	| { type: "rows"; columns: [string, string]; add: string; withDevices?: boolean; networks?: string[] };
 
 export type Field = Input & {
 	/** As `field` in the command's errors, so that they appear beside it. */

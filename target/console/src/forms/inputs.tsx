@@ -55,12 +55,25 @@ export function SeveralInput({ common, value, onChange, choices }: InputProps & 
 }
 
 const DEVICE = 2; // the cell of a row that replaces its right one
+const NETWORKS = 3;
 
-export function RowsInput({ common, onChange, columns, add, withDevices }: InputProps & Extract<Input, { type: "rows" }>) {
-	const [rows, setRows] = useState([["", "", ""]]);
+const emptyRow = () => ["", "", "", ""];
+
+function lineOf([left, right, device, networks]: string[]) {
+	const line = device || right ? `${left}=${device || right}` : left;
+	return line && networks ? `${line},${networks}` : line;
+}
+
+export function RowsInput({ common, onChange, columns, add, withDevices, networks = [] }: InputProps & Extract<Input, { type: "rows" }>) {
+	const [rows, setRows] = useState([emptyRow()]);
+	const [isDirect, setDirect] = useState(false);
 	const update = (next: string[][]) => {
 		setRows(next);
-		onChange(next.map(([left, right, device]) => (device || right ? `${left}=${device || right}` : left)).filter(Boolean).join("\n"));
+		onChange(next.map(lineOf).filter(Boolean).join("\n"));
+	};
+	const chooseDirect = (on: boolean) => {
+		setDirect(on);
+		update(rows.map(row => [...row.slice(0, NETWORKS), ""]));
 	};
 	const edit = (row: string[], column: number, text: string) =>
 		update(rows.map(other => (other === row ? row.map((cell, i) => (i === column ? text.trim() : cell)) : other)));
@@ -81,9 +94,18 @@ export function RowsInput({ common, onChange, columns, add, withDevices }: Input
 							taken={rows.filter(other => other !== row).map(other => other[DEVICE])}
 							onChange={to => edit(row, DEVICE, to)} />
 					)}
+					{isDirect && (
+						<SeveralInput common={{ ...common, id: `${common.id}-${n}` }} value={row[NETWORKS]}
+							choices={networks.map(network => [network, `Host ${n + 1} is cabled to ${network}`])}
+							onChange={to => edit(row, NETWORKS, to)} />
+					)}
 				</Fragment>
 			))}
-			<div><Button variant="link" isInline onClick={() => setRows([...rows, ["", "", ""]])}>{add}</Button></div>
+			<div><Button variant="link" isInline onClick={() => setRows([...rows, emptyRow()])}>{add}</Button></div>
+			{networks.length > 1 && (
+				<Checkbox id={`${common.id}-direct`} label="Direct cables" isChecked={isDirect} onChange={(_, on) => chooseDirect(on)}
+					description="Without a switch, each host reaches only some of the networks." />
+			)}
 		</div>
 	);
 }
