@@ -109,6 +109,7 @@ class Connect(HyperV):
         self.assertEqual(len(self.paths()), 6)
 
     def test_each_plausible_answer_about_a_login(self):
+        self.host.run("$windows.Shown = @{ Type = $null; StoredType = $null; Source = $null }")
         self.host.set_up(2)
         for shown in "Type = 'NONE'", "Type = $null", "Type = 1", "Type = 'CHAP'", "Source = '0.0.0.0'", "Source = $null":
             self.host.run(f"$windows.Shown = @{{ {shown} }}")
@@ -236,6 +237,11 @@ class OnePath(HyperV):
         host.run("Restart-Computer")
         host.connect(0, "-Check")
         self.assertEqual(host.value("@(Get-IscsiSession)[0].AuthenticationType"), "ONEWAYCHAP")
+        self.text("host", "set", "--force", "plain", "auth=")
+        host.fetch("plain")
+        host.run("$windows.Shown.Type = 'NONE'")
+        host.connect(RESTART)
+        self.assertEqual(host.value("$windows.Stored.Type"), "NONE")
 
     def test_mutual_chap_and_secrets_that_look_like_code(self):
         self.text("secret", "set", "hv1", stdin="'@$(exit)\u2019`\"x")
