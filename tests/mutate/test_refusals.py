@@ -105,6 +105,8 @@ class Runs(unittest.TestCase):
                     jobs=JOBS | {"new": "! $B/program -1 && ! $B/program 0"})
         self.expect(1, "1 run, 0 listed, 2 never run", "--report")
         self.expect(1, "0 run, 0 listed, 3 never run", jobs=JOBS | {"killed": "true"})
+        (self.top / "target/program.c").write_text(PROGRAM + "#error\n")
+        self.expect(2, "the build failed")
 
     def test_changed_conditions_that_never_vary(self):
         for command in ("init", "add target", "-c user.name=test -c user.email=test@example.com -c commit.gpgsign=0 commit -m first"):
@@ -113,6 +115,8 @@ class Runs(unittest.TestCase):
         self.expect(0, "CPU\n" + "".join(f"never varies: target/program.c:6 main(): {text}\n" for text in (
             "always true: argc", "always false: n == 7", "always true: n", "not reached: argv")) + "5 changed conditions: 4 never vary",
             "--since", "HEAD", listed=f"{NEGATIVE}\n\tA reason.\n")
+        (self.top / "target/untracked.c").write_text("int f(int n) { return n ? 1 : 2; }")
+        self.expect(1, "never varies: target/untracked.c:1 f(): not reached: n", "--since", "HEAD", "--report")
         self.expect(2, "nowhere", "--since", "nowhere")
 
 
