@@ -5,15 +5,18 @@
  */
 #include <assert.h>
 #include <errno.h>
+#include <unistd.h>
 
 #include "target/backup/lineage.h"
 #include "target/backup/request.h"
 #include "target/base/json.h"
 #include "target/base/min.h"
 #include "target/log/log.h"
+#include "target/state/state_file.h"
 #include "target/state/tie.h"
 
 enum { LOST_RANGES_MAX = 1000 }; /* the last one covers all further damage */
+enum { CLOSE_POLL_US = 20000 };
 
 /* It can only be read once, in order. */
 struct version_reader {
@@ -172,6 +175,24 @@ static int restore_version(struct request_task *t, struct lineage *lineage,
 	return err;
 }
 
+/* Otherwise hosts would get the errors of the lost storage from its replacement. */
+static int forget_failures(const struct snapshot_job *j, struct snapshot_error *e)
+{
+	const struct snapshot_set *s = j->rq.sets[0];
+	const bool standard = s->l->pr_retain == CONFIG_PR_RETAIN_STANDARD;
+	char name[STATE_NAME_MAX], writers[PATH_MAX];
+	int err;
+
+	/* The lost storage may still be closing, and its last flush can fail. */
+	while ((err = saved_clear_failure(s->state_dir, s->uuid, standard)) == -EBUSY && !j->cancel)
+		usleep(CLOSE_POLL_US);
+	state_name(name, s->uuid, "writers");
+	snprintf(writers, sizeof(writers), "%s/%s", s->state_dir, name);
+	if (!err)
+		err = unlink(writers) && errno != ENOENT ? -errno : state_sync_dir(writers);
+	return err ? snapshot_io_error(e, err, "update the saved state of LUN", s->l->name) : 0;
+}
+
 static int run_restore(struct request_task *t, struct snapshot_error *e)
 {
 	struct snapshot_request *rq = &t->destination.job->rq;
@@ -187,6 +208,8 @@ static int run_restore(struct request_task *t, struct snapshot_error *e)
 	err = restore_version(t, &lineage, e);
 	if (rq->dry_run)
 		return err;
+	if (!err && config_is_lost(cloning) && s->l->path)
+		err = forget_failures(t->destination.job, e);
 	lineage.restored = snapshot_now();
 	snprintf(lineage.cloning, sizeof(lineage.cloning), "%s", cloning);
 	err = err ?: lineage_store(s, &lineage, e);

@@ -431,6 +431,25 @@ int saved_look_pr(const char *dir, const uint8_t uuid[16], struct pr_state **pr)
 	return err == -ENOENT || err == -EBADMSG ? 0 : err;
 }
 
+int saved_clear_failure(const char *dir, const uint8_t uuid[16], bool standard)
+{
+	struct saved *s = saved_new(dir, uuid);
+	struct saved_image img = { .failed = false };
+	int err;
+
+	if (!s)
+		return -ENOMEM;
+	s->standard = standard; /* the new version has the present boot id */
+	err = open_enter(s) ?: slot_file_open(&s->slots, true) ?: image_load(s, &img);
+	if (!err && img.failed) {
+		img.failed = false;
+		image_stage(&s->slots, &img);
+		err = slot_file_write(&s->slots);
+	}
+	saved_close(s);
+	return err == -ENOENT || err == -EBADMSG ? 0 : err;
+}
+
 void saved_close(struct saved *s)
 {
 	if (!s)

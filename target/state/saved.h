@@ -123,4 +123,10 @@ int saved_inherit(const char *dir, const uint8_t uuid[16], struct slot_handover 
 void saved_put(struct saved *s, const struct saved_image *img, void (*done)(void *arg, int err),
 	       void *arg);
 
+/*
+ * Durably clears `failed` of a LU that is closed. Returns 0, also if its state is absent or
+ * damaged; or an error of saved_open(). A thread that may block.
+ */
+MUST_USE int saved_clear_failure(const char *dir, const uint8_t uuid[16], bool standard);
+
 #endif

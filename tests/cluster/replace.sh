@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # docs/replace-drive.md. The server, guest c, has the package under systemd and udev. Its drives are LUNs of a second daemon, so they
 # have WWIDs. Its array begins to fail all I/O, and a drive that is served whole vanishes. The power fails during their restore.
-# Host a has fenced host b. Both stay logged in, and a keeps a file system on a third disk mounted.
+# Host a has fenced host b. Both stay logged in, and a keeps a file system on a third disk mounted. That disk has no write
+# cache, because a power failure just after a write would rightly fail the next flush.
 # shellcheck source=/dev/null disable=SC2016,SC2034 # guests expand their commands; lib.sh reads the variables
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-systemd.sh"
@@ -47,7 +48,7 @@ boot_server "array whole newarray newwhole" 'mkfs.ext4 -q /dev/sda; mount /dev/s
 server "holdfast init --platform kvm --network 10.77.1.0/24 --state-dir /system/state --disk vms=32M --disk sql=/dev/sdb \
 		--host a=$(iqn a) --host b=$(iqn b)
 	systemctl enable --now holdfast; cp /etc/holdfast/connect-?.sh /hf
-	install -d -o holdfast /system/disks /mnt/backup; holdfast lun add data other path=/system/disks/other.img size=16M"
+	install -d -o holdfast /system/disks /mnt/backup; holdfast lun add data other path=/system/disks/other.img size=16M write_cache=off"
 links=$(guest_says c 'holdfast --json lun list' |
 	jq -r '.luns[] | "ln -s $(lun_dev \(.target) \(.lun)) /dev/\(.name); wait_for sg_turs /dev/\(.name)"')
 for host in a b; do

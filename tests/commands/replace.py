@@ -167,6 +167,36 @@ class BadSector(ReplaceTest):
         self.is_refused_under_writes(session, moved, "--hosts-restarted")
 
 
+class FailedFlush(ReplaceTest):
+    def first_store(self):
+        return f'{super().first_store()}\n        filters: "fault:op=flush,while={self.dir}/bad"'
+
+    def fail_flush(self):
+        session = self.login("a")
+        self.does(session, "disk", "fill", 0, 512, 3)
+        (self.dir / "bad").touch()
+        session.send(NUMBERS["disk"], *nexus.COMMANDS["fill"]("0", "512", "4"))
+        session.status()
+        self.ask(session, "disk", "35")
+        soon(lambda: self.luns()["disk"]["state"] == "failed")
+        session.s.close()
+        (self.dir / "bad").unlink()
+
+    def assert_replacement_works(self, name):
+        self.recover(f"disk={self.data}/{name}", "--hosts-restarted")
+        self.assertEqual(self.luns()["disk"]["state"], "ready")
+        self.assert_restored([1, 2, 2])
+
+    def test_the_failure_stays_with_the_old_storage(self):
+        self.fail_flush()
+        self.assert_replacement_works("new.img")
+        self.fail_flush()
+        self.daemon.kill()
+        self.make_daemon(["HOLDFAST_BOOT_ID=next"])
+        self.start_daemon()
+        self.assert_replacement_works("after-reboot.img")
+
+
 class FailingFileSystem(ReplaceTest):
     def configuration(self):
         run("truncate", "-s", "320M", self.dir / "drive")
