@@ -263,6 +263,7 @@ class Images(Table):
              "unlocked": (M, {"image.unlocked@lacks": "exclusive-lock"}, "has no exclusive lock"),
              "mirror": (M, {"image.mirror@mirror": ""}, "the image is a mirror's copy"),
              "blocked": (M, {"blocked.conf.blocked": ""}, "its address is on the blocklist"),
+             "cached": (M, {"cached.conf.no_cache_option": ""}, "does not accept rbd_cache = false"),
              "split": (M, {"image.split@data_pool": "", "split.conf.pool_gone": ""}, "the data pool of the image")}
 
     def more_luns(self):

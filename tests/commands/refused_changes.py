@@ -48,6 +48,8 @@ backups: [{{name: job, luns: [disk], to: {self.dir}/backups, manual: on}}]
                 (1, "refused", "lun rename unopened new", "has not been served yet, so its identity is not known"),
                 (1, "refused", "lun resize unopened +1M", "is not open, so its size is not known"),
                 (2, "bad_argument", f"host add initiators={IQN}:c", "the host has no name"),
+                (2, "bad_argument", "host add c=wrong", "expected .*NAME=IQN"),
+                (2, "bad_argument", "host script b platform=kvm platform=kvm", "each at most once"),
                 (1, "refused", "host script a platform=kvm", "the secret for .* is no text"),
                 (1, "refused", "secret set a --generate --keep-previous", "(?s)a file of its own.*without --keep-previous"),
                 (1, "refused", "secret set a --generate --user other", "(?s)a file of its own.*change user in")):
@@ -66,6 +68,20 @@ backups: [{{name: job, luns: [disk], to: {self.dir}/backups, manual: on}}]
         resource.prlimit(self.daemon.process.pid, resource.RLIMIT_FSIZE, (1 << 30, 1 << 30))
         self.assertIn("LUN disk cannot grow", self.refused(1, "backend", "lun", "resize", "disk", "2G"))
         self.assertEqual((self.dir / "disk.img").stat().st_size, 1 << 20)
+
+    def test_a_file_that_cannot_grow_after_the_check(self):
+        def limit(request, _):
+            if request["cmd"] == "lun resize":
+                resource.prlimit(self.daemon.process.pid, resource.RLIMIT_FSIZE, (1 << 30, 1 << 30))
+            return True
+
+        add_relay(self, limit)
+        self.assertIn("its size is as it was", self.refused(1, "backend", "lun", "resize", "disk", "2G"))
+        self.assertEqual((self.dir / "disk.img").stat().st_size, 1 << 20)
+
+    def test_no_drive_is_judged_without_the_luns(self):
+        self.config.write_text(self.config.read_text() + "unknown: 1\n")
+        self.assertIn("holdfast.yaml has errors", self.refused(1, "invalid", "storage", "list"))
 
     def test_a_rename_during_a_snapshot(self):
         os.mkfifo(self.dir / "go")

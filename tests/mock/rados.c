@@ -43,6 +43,8 @@ int mock_rados_conf_read_file(rados_t cluster, const char *path)
 
 int mock_rados_conf_set(rados_t cluster, const char *name, const char *value)
 {
+	if (!strcmp(name, "rbd_cache") && store_fault(cluster, "no_cache_option"))
+		return -ENOENT;
 	if (!strcmp(name, "rbd_blocklist_on_break_lock"))
 		((struct mock_client *)cluster)->fences = !strcmp(value, "true");
 	return 0;
