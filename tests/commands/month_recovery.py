@@ -73,6 +73,7 @@ class Recovery(CommandTest):
             undisturbed = month.live(HALVES[1])
         for name, count in sorted(undisturbed.items()):
             print(f"{name:36} {count:10.1f}, after a recovery {recovered[name]:10.1f}")
+        # Extents and space cannot be equal: XFS chooses the blocks, and the recovery reopens the files and adds a backup's snapshot.
         self.assertEqual(regressions(undisturbed, recovered, {}), {})
 
 
