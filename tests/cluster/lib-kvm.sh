@@ -4,17 +4,21 @@
 # between them. QEMU runs there at a third of its speed.
 #
 #	v_make			makes v, and gives the hosts QEMU and its files. Before they boot
+#	kvm_share		gives them only QEMU; needs no lib-qemu.sh
 #	v_disks			the variable with the commands that set $disks on a host: QEMU's options for the LUNs of v
 #	v_start HOST [OPTION]...	starts QEMU
 #	v_ask HOST COMMAND [ARGUMENTS]	sends a QMP command
 #	v_on HOST		records that v runs there
 #	v_move HOST [COMMAND]...	migrates v, and runs the command meanwhile
 v_make() {
-	local kvm=$HF_RUN/share/kvm
 	hf_vm_make v
+	kvm_share
+	cp "$HF_KERNEL/vmlinuz" "$HF_RUN/share/kvm/"
+	cp "$HF_RUN/qemu/v.initrd" "$HF_RUN/share/kvm/initrd"
+}
+kvm_share() {
+	local kvm=$HF_RUN/share/kvm
 	mkdir -p "$kvm/firmware" "$kvm/modules"
-	cp "$HF_KERNEL/vmlinuz" "$kvm/"
-	cp "$HF_RUN/qemu/v.initrd" "$kvm/initrd"
 	cp -Ln /usr/share/seabios/*.bin /usr/share/qemu/*.bin "$kvm/firmware/"
 	cp /usr/lib/x86_64-linux-gnu/qemu/accel-tcg-x86_64.so "$kvm/modules/"
 	cp "$HF_DIR/guest-kvm.sh" "$HF_RUN/share/"

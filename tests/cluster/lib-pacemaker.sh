@@ -5,6 +5,8 @@
 #
 #	cluster_serve [OPTION]...	sets up the storage server, with these further options of `holdfast init`
 #	cluster_boot NODE		boots a host without cluster software running
+#	cluster_storage "NODE..."	logs these hosts in as docs/kvm-multipath.md says
+#	cluster_paths NODE N		waits until N paths are usable there, for all three disks together
 #	cluster_install NODE...		starts corosync and Pacemaker there; the storage must be logged in.
 #				cluster_changes: commands that change the configuration of corosync before
 #	with_names COMMANDS		prints the commands with the block of the guide before them that sets the disks' variables
@@ -45,6 +47,21 @@ cluster_boot() {
 		/lib/systemd/systemd-udevd --daemon
 		udevadm trigger'
 	guest "$1" "$(guide kvm-pacemaker install)"
+}
+
+cluster_paths() {
+	guest "$1" "ready() { [ \"\$(multipathd show paths raw format '%t %T' | grep -c '^active ready')\" = $2 ]; }
+		wait_for ready || { multipathd show paths; exit 1; }"
+}
+
+cluster_storage() {
+	local node
+	guests "$1" "$(guide kvm-multipath pings)"
+	for node in $1; do
+		deliver "$node"
+	done
+	guests "$1" "$(with_names "$(guide kvm-multipath multipath)")
+		wait_for test -b /dev/mapper/quorum -a -b /dev/mapper/images -a -b /dev/mapper/vm1"
 }
 
 cluster_install() {

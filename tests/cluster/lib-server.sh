@@ -52,6 +52,7 @@ server_boot() {
 			ready grep event=api_ready /run/holdfast-api.log ;;
 		"stop holdfast-api") kill -TERM "$(cat /run/holdfast-api.pid)" && ready sh -c '! ss -Hltn sport = 3261 | grep .' ;;
 		"stop holdfast") kill -TERM "$(cat /run/holdfastd.pid)" && ready test -s /run/holdfastd.status && grep -qx 0 /run/holdfastd.status ;;
+		"restart holdfast") "$0" stop holdfast && "$0" start holdfast ;;
 		"kill --signal=KILL holdfast") kill -9 "$(cat /run/holdfastd.pid)" && ready test -s /run/holdfastd.status ;;
 		"daemon-reload" | "disable tgt" | "enable tgt" | "enable holdfast" | "disable holdfast") ;;
 		*) echo "this systemctl does not support: $*" >&2; exit 1 ;;

@@ -11,27 +11,12 @@ declare -A cluster_keys=([a]=a1 [b]=b1)
 cluster_fabrics=(1 2)
 vm1=/dev/mapper/vm1
 
-# paths NODE N: waits until N paths are usable there, for all three disks together.
-paths() {
-	guest "$1" "ready() { [ \"\$(multipathd show paths raw format '%t %T' | grep -c '^active ready')\" = $2 ]; }
-		wait_for ready || { multipathd show paths; exit 1; }"
-}
-storage() {
-	local node
-	guests "$1" "$(guide kvm-multipath pings)"
-	for node in $1; do
-		deliver "$node"
-	done
-	guests "$1" "$(with_names "$(guide kvm-multipath multipath)")
-		wait_for test -b /dev/mapper/quorum -a -b /dev/mapper/images -a -b $vm1"
-}
-
 cluster_serve --network 10.77.2.0/24
 cluster_boot a
 cluster_boot b
-storage "a b"
+cluster_storage "a b"
 for node in a b; do
-	paths $node 6
+	cluster_paths $node 6
 done
 say "the cluster is set up with the commands of the guide"
 guest a 'mkfs.ext4 -q /dev/mapper/images'
@@ -51,7 +36,7 @@ path_mend $on 2
 path_mend $off 1
 say "the fabrics work again"
 for node in a b; do
-	paths $node 6
+	cluster_paths $node 6
 done
 fence_check $off $on $vm1 20000
 keys_are $off
@@ -61,8 +46,8 @@ say "$off notices that it was fenced and resets itself; the network is repaired"
 watchdog $off fence_mpath
 path_mend $off 3
 cluster_boot $off
-storage $off
-paths $off 6
+cluster_storage $off
+cluster_paths $off 6
 cluster_install $off
 keys_are -
 say "$off is back, and unfenced"
