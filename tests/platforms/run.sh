@@ -110,13 +110,15 @@ arm64() {
 	local root=$tmp/root libraries jobs programs cpu
 	need_root
 	libraries=$(packages 'build|test' | tr ' ' '\n' | sed -n 's/-dev$/&:arm64/p' | paste -sd,)
-	jobs=$(tests/check.py --shard quick --list unit wire | awk '{ print $2 }' | grep -vxFf <(cut -d' ' -f1 tests/platforms/not_emulated.txt) | xargs)
+	jobs=$(tests/check.py --shard quick --list unit wire | awk '{ print $2 }' | xargs)
 	# shellcheck disable=SC2086 # one word for each job
 	read -ra programs <<< "$(echo build/holdfast{,d,-api,-doctor,-tcmu}) $(tests/check.py --programs $jobs)"
 	must "a root with a cross compiler" root_make "$root" bookworm --architectures="$(dpkg --print-architecture),arm64" \
 		--include="make,pkgconf:arm64,gcc-aarch64-linux-gnu,$libraries,qemu-user,python3,iproute2,procps,jq,curl,e2fsprogs,xfsprogs"
 	must "the sources are copied" copy_sources "$root"
-	must "make" root_run "$root" "make -j$(nproc) WERROR=1 CFLAGS=-O2 CC=aarch64-linux-gnu-gcc AR=aarch64-linux-gnu-ar \
+	must "make" root_run "$root" "aarch64-linux-gnu-gcc -c tests/platforms/emulated_exec.c
+		make -j$(nproc) WERROR=1 CFLAGS=-O2 CC=aarch64-linux-gnu-gcc AR=aarch64-linux-gnu-ar \
+		LDFLAGS='emulated_exec.o -Wl,--wrap=fexecve,--wrap=posix_spawnp' \
 		PKG_CONFIG=aarch64-linux-gnu-pkg-config ${programs[*]}"
 	must "the programs are wrapped" emulate "${programs[@]/#/$root/src/}"
 	# ISA-L chooses its code by processor. QEMU logs each block of instructions before it first runs.
