@@ -72,9 +72,9 @@ class Data(TaskTest):
         self.assertEqual(self.initiators.read(self.log_in("hv2", "data"), CSV1), 1)  # this host does not log out
         self.shell("systemctl stop holdfast; umount /mnt/old; systemctl start holdfast")
         self.log_in("hv2", "data")
-        self.assertNotIn("mark", self.shell("install -d -o holdfast /mnt/new/holdfast; holdfast lun offline csv1\n"
-                                            "holdfast lun set csv1 path=/mnt/new/holdfast/csv1.img\n"
-                                            + guide("restore", "restore") + "holdfast backup run nightly"))
+        self.shell("install -d -o holdfast /mnt/new/holdfast; holdfast lun offline csv1\n"
+                   "holdfast lun set --force csv1 path=/mnt/new/holdfast/csv1.img")
+        self.assertNotIn("mark", self.shell(guide("restore", "restore") + "holdfast backup run nightly"))
         self.assertEqual(self.initiators.read(self.log_in("hv1", "data"), CSV1), 1)
 
     def test_recovery(self):
