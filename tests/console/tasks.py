@@ -45,7 +45,7 @@ class Setup(ConsoleTest):
         ui.sees("Holdfast is not running")
         ui.look("stopped")
         support = self.download_support_file()
-        self.assertRegex(support, "(?s)===== configuration file.*name: vms.*===== stored histories")
+        self.assertRegex(support, "(?s)===== configuration file.*name: csv1.*===== stored histories")
         self.assertNotIn(secret_in(script), support)
         ui.click("Start Holdfast")
         good = CONFIG.read_text()

@@ -33,12 +33,16 @@ export async function addHost(hosts: Host[]): Promise<Form> {
 	};
 }
 
-export async function editHost(host: Host): Promise<Form> {
+/** A row of the page may not show the last change yet. */
+const current = (hosts: Host[], row: Host) => hosts.find(host => host.name === row.name) ?? row;
+
+export async function editHost(row: Host): Promise<Form> {
 	const [{ hosts }, { unknown_initiators: refused = [] }, { portals }] = await Promise.all([
 		ask<{ hosts: Host[] }>("host list"),
-		ask<{ unknown_initiators?: { initiator: string; address: string }[] }>("host paths", host.name),
+		ask<{ unknown_initiators?: { initiator: string; address: string }[] }>("host paths", row.name),
 		ask<{ portals: Portal[] }>("portal list"),
 	]);
+	const host = current(hosts, row);
 	const pick: Field = {
 		name: "refused", label: "Refused IQNs", type: "select", when: () => refused.length > 0,
 		choices: [["", "None of these"], ...refused.map(({ initiator, address }): Choice => [initiator, `${initiator} from ${address}`])],
@@ -72,13 +76,13 @@ export const isWindows = (host: Host) => host.initiators[0].startsWith("iqn.1991
 
 export async function downloadScript(host: Host): Promise<Form> {
 	const { name } = host;
-	const { portals } = await ask<{ portals: Portal[] }>("portal list");
+	const [{ hosts }, { portals }] = await Promise.all([ask<{ hosts: Host[] }>("host list"), ask<{ portals: Portal[] }>("portal list")]);
 	return {
 		title: `Download the script for ${name}`, verb: "Download", dryRun: "none",
 		text: "It connects all paths of the host, now and at each boot. After the download, you get the line that runs it.",
 		fields: [
 			{ name: "platform", label: "Platform", type: "select", choices: [["", "Detect from the IQN"], ...PLATFORMS] },
-			networksField("network", host, portals,
+			networksField("network", current(hosts, host), portals,
 				"Choose only if the host does not reach all networks, as with direct cables. To keep a choice, edit the host."),
 			{
 				name: "address", label: "Address",
