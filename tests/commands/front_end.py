@@ -23,7 +23,7 @@ SOURCES = {
     **dict.fromkeys(["portals", "duplicate_initiators", "one_path", "open_targets", "registrations"], IN_HEALTH),
     "replicas": [("", "status/query_replica.c", r'"(replica_\w+)')],
     "pair": [("", "../conf/pair/status.py", r'Problem\(\s*"(\w+)"')],
-    "cluster": [("", "status/query_cluster.c", r'\bwarn(?:_of_luns)?\(\s*list,([^,]*"),'),
+    "cluster": [("", "status/query_cluster.c", r'\bwarn(?:_of_luns)?\(\s*list,(?:[^;"?]*\?)?([^,]*"),'),
                 ("", "status/query_cluster.c", r'\[DIFFERENCE_\w+\] = \{ "(\w+)"')],
 }
 OF_SEVERAL_SERVERS = {"replicas", "pair", "cluster"}
