@@ -278,7 +278,7 @@ class Running(NewServer):
         self.assertEqual(self.json(*add, "size=100M")["warnings"], [])
         # With a long TMPDIR, the disk's mark does not fit into the inode, and takes a block.
         self.assertRegex(self.text(*add[:3], "more", add[4], "size=200M", "--dry-run"), r"200M and the other thin disks by 100(\.0)?M")
-        self.assertEqual(self.stores()[str(point)]["promised"], 100 << 20)
+        self.assertEqual(self.stores()[str(point)]["promised"], (100 << 20) - (point / "holdfast/thin.img").stat().st_blocks * 512)
         self.assertEqual((point.owner(), (point / "holdfast/thin.img").owner()), ("root", "nobody"))
         self.assertIn("WARNING: LUN thin can grow to 20G", self.text("lun", "resize", "thin", "20G"))
         self.assertEqual(self.json("status")["store_warnings"], [])
