@@ -167,7 +167,12 @@ targets:
         # The mock Ceph replaces its files all the time. The daemon writes these in the background, after an earlier change or for hosts.
         background = re.compile(rf"{journals}|/\.holdfast-config|"
                                 r"/state/(applied\.yaml|cluster-|events\.|host-(luns|paths)|load-history|notified|shown-|lu-\w+\.writers)")
-        paths = [os.path.join(at, name) for at, dirs, files in os.walk(self.dir) if at != f"{self.dir}/ceph" for name in dirs + files]
+        paths = []
+        for at, dirs, files in os.walk(self.dir):
+            if at == f"{self.dir}/build":  # the guides' tests mount the build directory, where other jobs write their logs
+                dirs.clear()
+            elif at != f"{self.dir}/ceph":
+                paths += [os.path.join(at, name) for name in dirs + files]
         return self.config.read_text(), luns, sorted(path for path in paths if not background.search(path))
 
 
