@@ -27,7 +27,7 @@ enum { MARK_MAX = 3 * PATH_MAX }; /* bytes */
 struct pass {
 	const char *config;
 	const struct config *c;
-	bool unserved; /* the devices were just chosen: examine them, as they have no record */
+	bool unserved;	/* the devices were just chosen: examine them, as they have no record */
 	json_t *report; /* or NULL */
 	struct txn_error *e;
 };

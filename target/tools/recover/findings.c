@@ -103,6 +103,20 @@ bool recover_io(struct recover *r, int err, const char *verb, const char *path)
 			       "cannot %s %s: %s", verb, path, strerror(-err));
 }
 
+bool recover_is_on_volume(const struct recover *r, const char *path)
+{
+	const size_t len = strlen(RECOVER_VOLUME);
+
+	return r->plans_volume && !strncmp(path, RECOVER_VOLUME, len) &&
+	       (!path[len] || path[len] == '/');
+}
+
+bool recover_is_volume_directory(const struct recover *r, const char *dir)
+{
+	return recover_is_on_volume(r, dir) && strlen(dir) > strlen(RECOVER_VOLUME "/") &&
+	       !strstr(dir, "/.");
+}
+
 bool recover_exists(struct recover *r, const char *path, struct stat *st)
 {
 	struct stat unused;

@@ -17,20 +17,6 @@
 #define STATE_DIR    RECOVER_VOLUME "/state"
 #define SNAPSHOT_DIR DATA_DIR "/snapshots"
 
-bool recover_is_on_volume(const struct recover *r, const char *path)
-{
-	const size_t len = strlen(RECOVER_VOLUME);
-
-	return r->plans_volume && !strncmp(path, RECOVER_VOLUME, len) &&
-	       (!path[len] || path[len] == '/');
-}
-
-bool recover_is_volume_directory(const struct recover *r, const char *dir)
-{
-	return recover_is_on_volume(r, dir) && strlen(dir) > strlen(RECOVER_VOLUME "/") &&
-	       !strstr(dir, "/.");
-}
-
 static void add_transfer(struct recover *r, const char *from, const char *to)
 {
 	if (recover_exists(r, from, NULL))

@@ -55,6 +55,10 @@ json_t *recover_say(struct recover *r, const char *list, const char *level, cons
 void recover_set_offers(json_t *finding, const char *from, const char *const *to);
 /* Returns whether err is 0. Otherwise it is -errno, and the error is "cannot VERB PATH". */
 bool recover_io(struct recover *r, int err, const char *verb, const char *path);
+/* Whether a plan for a pair is being made, which takes this path for missing. */
+bool recover_is_on_volume(const struct recover *r, const char *path);
+/* The same for a directory below the volume's top, which can have disks. */
+bool recover_is_volume_directory(const struct recover *r, const char *dir);
 /* Whether the path leads to a file. An error other than its absence sets r->error. */
 bool recover_exists(struct recover *r, const char *path, struct stat *st);
 
@@ -142,10 +146,6 @@ json_t *recover_random_secret(void);
 
 /* ---- pair.c ---------------------------------------------------------------------------------- */
 
-/* Whether a plan for a pair is being made, which takes this path for missing. */
-bool recover_is_on_volume(const struct recover *r, const char *path);
-/* The same for a directory below the volume's top, which can have disks. */
-bool recover_is_volume_directory(const struct recover *r, const char *dir);
 /* After recover_plan_disks(). Does nothing for a single server. */
 bool recover_move_to_volume(struct recover *r);
 void recover_check_state_dir(struct recover *r); /* checks.c */
