@@ -259,6 +259,7 @@ class Images(Table):
     DAEMON = "tests/mock/holdfastd"
     # name: its size, other files of the mock, and why it is not served
     UNFIT = {"odd": (M + 1, {}, "expected whole blocks of 512 bytes"),
+             "short": (M // 2, {}, "has 524288 bytes, not its size of 1048576"),
              "empty": (0, {}, "has 0 bytes"),
              "unlocked": (M, {"image.unlocked@lacks": "exclusive-lock"}, "has no exclusive lock"),
              "mirror": (M, {"image.mirror@mirror": ""}, "the image is a mirror's copy"),
@@ -278,7 +279,7 @@ class Images(Table):
         luns = {}
         for name in *self.UNFIT, "own", "whole", "locked":
             (self.ceph / f"{name}.conf").touch()
-            luns[name] = f"backend: rbd, image: {name}, ceph_conf: {self.ceph}/{name}.conf" + ", size: 1M" * (name == "own")
+            luns[name] = f"backend: rbd, image: {name}, ceph_conf: {self.ceph}/{name}.conf" + ", size: 1M" * (name in ("own", "short"))
         return luns
 
     def test_images_that_cannot_be_served(self):
@@ -364,13 +365,15 @@ class OwnFiles(ClusterTest):
         refuses(self.standby, "refused", "LUN disk: gateway gw1 serves it", "pr clear", lun="disk", force=True)
         self.assertEqual((self.ceph / "image.disk").stat().st_size, M)
 
-    def test_a_conversion_by_a_gateway_that_has_not_joined(self):
+    def test_a_gateway_that_has_not_joined(self):
         self.standby.stop()
         self.standby.fault("down").touch()
         self.standby.daemon.start()
         before = (self.ceph / "holdfast.hv").read_bytes()
         answer = self.standby.answer(cmd="cluster commit", document={"generation": 0, "text": SECTIONS.replace("CEPH", str(self.ceph))})
         self.assertEqual((answer["error"], (self.ceph / "holdfast.hv").read_bytes()), ("this gateway has left its cluster", before))
+        soon(lambda: self.standby.luns()["disk"]["state"] == "no_answer")  # after 10 s without a known owner
+        self.assertEqual(self.owner.luns()["disk"]["state"], "ready")
 
     def test_a_login_while_ceph_is_away(self):
         self.standby.fault("down").touch()
