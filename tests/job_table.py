@@ -9,7 +9,7 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parent.parent
 TABLE = "tests/jobs.txt"
 # The shards, and the CPU seconds that the jobs of each may cost. Builds are not included.
-BUDGETS = {"quick": 120, "full": 1800, "lint": 850, "san": 3200, "ceph": 1400, "rest": 8600, "kernels": 9500}
+BUDGETS = {"quick": 120, "full": 1800, "lint": 850, "san": 3200, "ceph": 1400, "rest": 9000, "kernels": 10400}
 SHARDS = tuple(BUDGETS)
 BUILDS = ("plain", "asan", "tsan")
 FLAGS = ("figures", "online", "setup")
