@@ -85,6 +85,8 @@ class History(TwoNetworks, CommandTest):
         self.assertTrue(ended == disk != quorum)
         self.assertEqual(self.events("incident"), [])
         self.assertRegex(self.text("history"), "(?s) start .* config +lun disk: .* upgrade .* stop .* start .* end +disk: ")
+        self.assertRegex(self.text("history"), r"\A(\d{4}-\d\d-\d\d .*\n)+\Z")  # one line for each event, for grep
+        self.assertRegex(self.text("history"), " begin +disk: .*  advice: Bring the disk online")
         self.assertEqual(self.text("history", "--since", "2099-01-01 00:00"), "no events\n")
 
     def test_changes_name_their_host_or_job(self):

@@ -105,7 +105,7 @@ void cli_show_events(FILE *out, json_t *result)
 			cli_text(cli_at(e, "event"), CLI_TEXT, event, sizeof(event)));
 		put_member(out, "  ", e, "gateway");
 		put_member(out, "  ", e, "text");
-		put_member(out, "\n  advice: ", e, "advice");
+		put_member(out, "  advice: ", e, "advice");
 		fputc('\n', out);
 	}
 	show_missing(out, result, "events are missing; run 'holdfast history' there");
