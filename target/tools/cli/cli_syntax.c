@@ -162,11 +162,13 @@ static const struct release {
 	{ "", "counts online with-wwid salvage rehearsal min-age test accept-data-loss join" },
 	{ "", "plan hosts-restarted server generation config into load until step brief all "
 	      "use-this-copy" },
+	{ "", "at failover" },
 	{ "init", "platform network host disk data-dir prefix port state-dir socket user config "
 		  "dry-run help" },
 	{ "init", "api cluster gateway pool state-pool ceph-user ceph-conf server volume "
 		  "replication fence join force failover" },
 	{ "init", "third-vote json" },
+	{ "init", "from plan accept-data-loss" },
 	{ NULL },
 };
 
