@@ -9,7 +9,8 @@
  * would stop the input of its connection, also for other LUs.
  *
  * Each view has its own queue, so a LU that hangs is in front of no other. Within a queue, the
- * gates take turns. A timer retries, because any reactor may free the memory.
+ * gates take turns. A timer retries, because any reactor may free the memory. Waiting commands
+ * occupy their session's command window, like those in a slow backend (net/stall.h).
  *
  * All functions run on the view's reactor.
  */

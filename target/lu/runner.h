@@ -87,8 +87,8 @@ struct runner_ops {
 	 */
 	enum runner_loan (*borrow)(struct runner *r, const uint8_t *data);
 	void (*recall)(void);
-	/* Whether a read or write may wait for its buffer (buffer_queue.h). NULL: never. */
-	bool (*may_wait)(struct runner *r);
+	/* Whether a read or write may wait for its buffer (buffer_queue.h). */
+	bool may_wait;
 	/* A unit has ended that is neither a read, a write nor a flush. For rate limits. */
 	void (*long_unit)(struct runner *r);
 	/*

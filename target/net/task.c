@@ -40,14 +40,6 @@ static void view_ready(struct runner *r)
 	task_deliver(task_of(r));
 }
 
-/* As in pace.c, waiting commands leave a part of the window to the session's other LUs. */
-static bool may_wait(struct runner *r)
-{
-	const struct session *s = task_of(r)->session;
-
-	return s->nsets < 2 || s->inuse <= session_lun_window(s);
-}
-
 static void long_unit(struct runner *r)
 {
 	if (rate_any())
@@ -258,7 +250,7 @@ static const struct runner_ops task_ops = {
 	.detach = detach,
 	.borrow = borrow,
 	.recall = conn_lent_copy,
-	.may_wait = may_wait,
+	.may_wait = true,
 	.long_unit = long_unit,
 	.lost = lost,
 	.copy = start_copy,

@@ -2,12 +2,14 @@
 /* Commands that wait for a buffer (lu/buffer_queue.h). */
 #include "target/lu/quiesce.h"
 #include "target/manage/daemon_state.h"
+#include "target/net/stall.h"
 #include "tests/sim/cases.h"
 
 enum {
 	BLOCKS = (256 << 10) / DISK_BLOCK,
 	SHARE = 16, /* such commands fill the buffers of a nexus */
 	DEPTH = 40,
+	WINDOW = 64,
 	READS = 1U << IO_READ,
 };
 
@@ -90,11 +92,12 @@ CASE(hosts_take_turns_for_buffers)
 CASE(buffer_waits_of_a_hung_lun_delay_nobody)
 {
 	struct client *c = start_waiting();
-	struct request *r = NULL;
+	struct request *r;
 
-	for (unsigned i = DEPTH; i < 64; i++)
-		r = send_read(c, 0, 0, BLOCKS);
-	expect_answer("a read that would fill the window", r, SAM_TASK_SET_FULL, 0);
+	for (unsigned i = DEPTH; i < WINDOW; i++)
+		send_read(c, 0, 0, BLOCKS);
+	sim_run_on(2 * STALL_CHECK_MS * MS);
+	EXPECT(c->maxcmdsn + 1 - c->cmdsn == WINDOW / 4);
 	expect_answer("another LUN", send_read(c, 1, 0, 8), SAM_GOOD, 0);
 	expect_answer("another host", send_write(client_login("b", 1, 1), 0, BLOCKS, 8, 1),
 		      SAM_GOOD, 0);
@@ -105,19 +108,20 @@ CASE(buffer_waits_of_a_hung_lun_delay_nobody)
 	expect_reads(SHARE);
 }
 
-/* Neither LUN reaches its own share of the window. */
-CASE(buffer_waits_of_two_luns_leave_a_quarter_of_the_window)
+/* A refusal would lower the host's queue depth, although both LUNs are healthy. */
+CASE(buffer_waits_of_two_luns_may_fill_the_window)
 {
 	struct client *c = start_waiting();
-	struct request *r = NULL;
+	struct request *others[WINDOW - DEPTH];
 
 	disk_hold(1, READS);
-	for (unsigned i = DEPTH; i < 64 * 3 / 4; i++)
-		r = send_read(c, 1, 0, BLOCKS);
-	expect_answer("a further read", send_read(c, 1, 0, BLOCKS), SAM_TASK_SET_FULL, 0);
+	for (unsigned i = 0; i < WINDOW - DEPTH; i++)
+		others[i] = send_read(c, 1, 0, BLOCKS);
+	sim_run_on(300 * MS);
 	disk_hold(1, 0);
 	expect_reads(DEPTH);
-	expect_good(r);
+	for (unsigned i = 0; i < WINDOW - DEPTH; i++)
+		expect_good(others[i]);
 }
 
 CASE(buffer_waits_of_a_slow_lun_end)
