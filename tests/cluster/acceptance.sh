@@ -139,6 +139,7 @@ say "a returns, and cannot write until it has joined"
 host_boot a
 cluster_storage a
 cluster_paths a 6
+watchdog_spares a
 guest a 'fails dd if=/dev/zero of=/dev/mapper/vm1 count=2 oflag=direct'
 cluster_install a
 keys_are -
@@ -153,15 +154,22 @@ soon on server guide_shows acceptance-kvm kept
 owner_is b
 cluster_paths b 6
 
-say "the server reboots; meanwhile the watchdog's check would reset a host"
-guest b "$(guide acceptance-kvm stop-all)
-	/usr/share/cluster/fence_mpath_check"
+say "the server reboots; meanwhile the watchdog's check resets no host"
+guest b "$(guide acceptance-kvm stop-all)"
+watchdog_start a
+watchdog_start b
 server_stop
+cluster_paths a 0
 cluster_paths b 0
-guest b 'fails /usr/share/cluster/fence_mpath_check'
+# While multipath queues, the check waits. Otherwise its commands fail, so a tries that, too.
+guest a 'for map in quorum images vm1; do multipathd disablequeueing map $map; done'
+watchdog_spares a
+guest a 'for map in quorum images vm1; do multipathd restorequeueing map $map; done'
 server 'HOLDFAST_BOOT_ID=$(cat /proc/sys/kernel/random/uuid) systemctl start holdfast'
 cluster_paths a 6
 cluster_paths b 6
+watchdog_stop a
+watchdog_stop b
 soon on server guide_shows acceptance-kvm kept
 owner_is b
 guest b "$(guide acceptance-kvm start-all)"

@@ -23,7 +23,10 @@
 #	keys_are VICTIM|-		waits until all nodes but VICTIM are registered on all disks
 #	writes_again NODE		checks that the node can write to the raw disk $vm1
 #	story_after_split SOFTWARE REGISTRATIONS	checks what the witness reports after `on` fenced `off`
-#	watchdog NODE AGENT		checks that the fenced node notices it and resets itself
+#	watchdog NODE			checks that the fenced node notices it and resets itself
+#	watchdog_spares NODE		checks that the watchdog's check does not reset the node
+#	watchdog_start NODE		repeats that check in the background, as the watchdog service does
+#	watchdog_stop NODE		ends that, and checks that every run has passed
 #	freeze NODE, thaw NODE		stops and continues a node's processors
 
 . "$HF_DIR/lib-server.sh"
@@ -47,6 +50,9 @@ cluster_boot() {
 		/lib/systemd/systemd-udevd --daemon
 		udevadm trigger'
 	guest "$1" "$(guide kvm-pacemaker install)"
+	guest "$1" "$(guide kvm-pacemaker fenced)"
+	# A host has no key before its cluster software starts.
+	watchdog_spares "$1"
 }
 
 cluster_paths() {
@@ -199,10 +205,28 @@ This looks like Pacemaker with $1 (sure)."
 	fi
 }
 
+# The guests have no watchdog service. It would call the check with the argument "test".
+# One run may miss the keys, because each path can have several unit attentions pending.
 watchdog() {
-	guest "$1" "status=0; /usr/share/cluster/$2_check || status=\$?; [ \$status = 2 ]"
-	guest_start "$1" "/usr/share/cluster/$2_check_hardreboot"
-	guest_ends "$1" 'reboot: Restarting system'
+	guest "$1" "notices() { local status=0; { $(guide kvm-pacemaker check); } || status=\$?; [ \$status = 2 ]; }
+		wait_for notices"
+	watchdog_start "$1"
+	guest_ends "$1" 'sysrq: Resetting'
+}
+
+watchdog_spares() {
+	guest "$1" '/etc/watchdog.d/fenced test'
+}
+
+watchdog_start() {
+	guest "$1" 'rm -f /tmp/stop-watchdog'
+	guest_start "$1" 'until [ -e /tmp/stop-watchdog ]; do /etc/watchdog.d/fenced test; sleep 1; done'
+}
+
+watchdog_stop() {
+	guest "$1" 'touch /tmp/stop-watchdog'
+	guest_wait "$1"
+	guest_runs "$1"
 }
 
 # Stop only the guest's main process: the processes that it traces stop with it.

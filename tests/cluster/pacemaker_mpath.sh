@@ -43,7 +43,8 @@ keys_are $off
 vm_wrote $on $on "split cluster" 20000
 story_after_split fence_mpath "2 registrations"
 say "$off notices that it was fenced and resets itself; the network is repaired"
-watchdog $off fence_mpath
+watchdog_spares $on
+watchdog $off
 path_mend $off 3
 cluster_boot $off
 cluster_storage $off

@@ -14,8 +14,7 @@ cluster_fabrics=(1)
 
 # back NODE: the node resets itself, joins, and writes.
 back() {
-	guest "$1" "status=0; { $(guide kvm-pacemaker check); } || status=\$?; [ \$status = 2 ]"
-	watchdog "$1" fence_scsi
+	watchdog "$1"
 	path_mend "$1" 3
 	cluster_boot "$1"
 	deliver "$1"
@@ -64,6 +63,7 @@ fence_check $off $on $vm1 5000
 vm_wrote $on $on "split cluster" 10000
 story_after_split fence_scsi "1 registration"
 say "$off notices that it was fenced and resets itself; the network is repaired"
+watchdog_spares $on
 back $off
 
 say "$on hangs: $off fences it and takes over"
