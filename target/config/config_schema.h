@@ -70,6 +70,7 @@ struct schema_key {
 	enum schema_type type;
 	bool required, secret; /* secret: never shown in messages */
 	bool command;	       /* for a shell; it may contain credentials */
+	bool beside_secret;    /* a secret is easily typed here by mistake */
 	/*
 	 * Of a change while the daemon runs: it needs a restart; of a key of a LUN: the disk need
 	 * not be closed and opened again for it.

@@ -18,6 +18,7 @@ enum { KEY_PATH_MAX = 256 };
 struct walk {
 	struct doc doc;
 	json_t *omitted, *secrets; /* arrays for the keys and for their values, or NULL */
+	bool beside_secrets;	   /* blank these keys, too; a recovery needs them */
 	bool failed;
 };
 
@@ -28,7 +29,8 @@ static void blank_secrets(struct walk *w, yaml_node_t *node, const struct schema
 {
 	char below[KEY_PATH_MAX];
 
-	if (doc_is_scalar(node) && (!key || key->secret || key->command)) {
+	if (doc_is_scalar(node) &&
+	    (!key || key->secret || key->command || (key->beside_secret && w->beside_secrets))) {
 		if (w->secrets && key && key->secret)
 			w->failed |= json_array_append_new(w->secrets,
 							   json_text(doc_text(node) ?: "")) != 0;
@@ -91,7 +93,7 @@ static json_t *walk_text(struct walk *w, const char *text, size_t len)
 
 json_t *recovery_redact_text(const char *text, size_t len, json_t *secrets)
 {
-	return walk_text(&(struct walk){ .secrets = secrets }, text, len);
+	return walk_text(&(struct walk){ .secrets = secrets, .beside_secrets = true }, text, len);
 }
 
 static bool redact_text(json_t *copy)

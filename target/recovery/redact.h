@@ -12,8 +12,9 @@
  */
 json_t *recovery_copy_redact(const json_t *copy, bool keep_secrets);
 /*
- * Returns a configuration's text without comments, secrets and commands, as a new string; or NULL
- * as above. Appends the secrets to the array `secrets`. The names of unknown keys stay.
+ * Returns a configuration's text without comments, secrets, commands and the values of keys with
+ * `beside_secret`, as a new string; or NULL as above. Appends only the secrets to the array
+ * `secrets`, because a user name often equals a host name. The names of unknown keys stay.
  */
 json_t *recovery_redact_text(const char *text, size_t len, json_t *secrets);
 

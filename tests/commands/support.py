@@ -108,6 +108,32 @@ notifications:
         self.assertIn("status", self.incomplete)
 
 
+class Mistakes(Support, CommandTest):
+    def test_a_secret_as_a_user_name(self):
+        port = os.environ["HF_PORTS"].split()[1]  # this test's own, on which nothing listens
+        self.text("secret", "set", "a", "--user", secret("user"), stdin="the-name-of-a")
+        self.text("secret", "set", "a", "--mutual", "--user", secret("mutual"), stdin="the-name-of-t")
+        self.text("secret", "set", "b", "--user", f"{IQN}:b", stdin=secret("b"))
+        self.config.write_text(self.config.read_text() + f"""\
+notifications: {{mail_to: [a@example.com], smtp: "smtp://127.0.0.1:{port}", user: {secret('mail')}, password: login}}
+""")
+        self.text("reload")
+        self.holdfast("notify", "test")
+        soon(lambda: secret("mail") in (self.dir / "state/applied.yaml").read_text())
+        self.has(self.collect(logged=[f"{IQN}:b"]), {"configuration file": 'mutual_user: ""', "log": f"{IQN}:b"})
+
+    def test_a_secret_as_a_path(self):
+        good = self.config.read_text()
+        self.assertNotEqual(self.holdfast("secret", "set", "a", "--user", "a", secret("argument")).status, 0)
+        for key, rest in ("secret_file", ""), ("mutual_secret_file", f"secret: {secret('d')}, mutual_user: t, "):
+            self.config.write_text(good + f"discovery_auth: {{user: d, {rest}{key}: '{secret(f'{key}: a/b')}'}}\n")
+            self.daemon.process.send_signal(signal.SIGHUP)
+            soon(lambda: f".{key}: cannot open" in self.daemon.text())
+            self.has(self.collect(), {"configuration file": f'{key}: ""', "status": f"{key}: cannot open [removed]"})
+        self.config.write_text(good)
+        self.has(self.collect(), {"log": "secret_file: cannot open [removed]"})
+
+
 class Files(CommandTest):
     def test_only_a_new_file_is_written(self):
         file = self.dir / self.json("support")["file"]

@@ -22,6 +22,8 @@ static const char *const patterns[] = {
 	"found (\\\\*\".*\")",
 	"found (\\\\*\"[^\"]*)$",
 	":[0-9]+: (.+): unknown key",
+	/* a secret instead of its file's name (config/config_auth.c) */
+	"secret_file: cannot open (.+)",
 	"https?://([^ \"]+)",
 	"//([^ ]+)@",
 	/* an API token, a Ceph key, and credentials in the messages of other programs */
