@@ -147,7 +147,8 @@ static struct {
 	char error[WHY_MAX];	/* with watch.lock */
 } installed;
 
-static void poll_program(const struct config *running, bool wanted)
+/* asked: somebody waits for a result. wanted: also for the errors of an unfinished installation. */
+static void poll_program(const struct config *running, bool asked, bool wanted)
 {
 	const uint64_t stamp = installed.program.stamp(), now = reactor_now_ms();
 	char error[WHY_MAX] = "";
@@ -161,12 +162,16 @@ static void poll_program(const struct config *running, bool wanted)
 	if (stamp) {
 		const uint64_t signature = signature_of(running);
 		const bool same = installed.checked == running && installed.signature == signature;
+		const bool installing = now < installed.due_ms && !installed.checked && !wanted;
 
-		if (now < installed.due_ms && (installed.checked ? same : !wanted))
+		if (installing ? !asked : now < installed.due_ms && same)
 			return;
 		installed.signature = signature;
 		installed.checking = true;
-		installed.program.check_start(running, error, sizeof(error));
+		if (!installed.program.check_start(running, error, sizeof(error)) && installing) {
+			installed.checking = false;
+			return;
+		}
 		config_free(installed.checked);
 		installed.checked = config_share(running);
 		/* A missing library may come later. */
@@ -221,7 +226,8 @@ static void watch_main(void *arg)
 		pthread_mutex_unlock(&watch.lock);
 		if (running->failover)
 			check_copy(running);
-		poll_program(running, atomic_exchange(&installed.wanted, false));
+		poll_program(running, asked != watch.answered,
+			     atomic_exchange(&installed.wanted, false));
 		poll_file(running, asked != watch.answered);
 		pthread_mutex_lock(&watch.lock);
 		watch.answered = asked;

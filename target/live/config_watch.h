@@ -7,7 +7,8 @@
  * reopen_retry().
  *
  * If another daemon program has been installed, the thread checks whether that could start.
- * Unless asked, it first leaves a package upgrade 30 s to finish.
+ * Unless asked, it first leaves a package upgrade 30 s to finish. In that time only
+ * config_watch_refresh_program() reports a program that cannot be loaded.
  */
 #ifndef TARGET_LIVE_CONFIG_WATCH_H
 #define TARGET_LIVE_CONFIG_WATCH_H
@@ -21,16 +22,19 @@ struct config;
 struct installed_program {
 	/* Changes with the program's file. 0: it is the running program. */
 	uint64_t (*stamp)(void);
-	/* Writes one line if the program could not start with this configuration's file. */
-	void (*check_start)(const struct config *running, char *why, size_t size);
+	/*
+	 * Writes one line if the program could not start with this configuration's file. False: it
+	 * could not even be loaded, as in the middle of an installation.
+	 */
+	bool (*check_start)(const struct config *running, char *why, size_t size);
 };
 
 /* Main thread, once each. After the end the thread no longer uses what the daemon serves. */
 void config_watch_start(struct installed_program program);
 void config_watch_end(void);
-/* Has the file compared now, and waits up to a second for that, unless the thread hangs. */
+/* Checks the file and a new program now, and waits up to a second, unless the thread hangs. */
 void config_watch_refresh(void);
-/* The same, also for a program that has just been installed. False: its check has not ended. */
+/* The same, without allowing for an unfinished installation. False: its check has not ended. */
 bool config_watch_refresh_program(void);
 /*
  * The member "config_file" of the status as holdfast-control(7) describes it, as a new reference;

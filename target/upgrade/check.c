@@ -31,6 +31,7 @@ enum {
 	POLL_MS = 2,
 	POLL_MAX_MS = 500, /* in a longer poll the machine has stood still, and the child, too */
 	OUTPUT_MAX = 3072, /* bytes */
+	EXIT_NOT_LOADED = 127, /* of ld.so, for a missing library or symbol */
 };
 
 static const char *fixed_value(const struct config *cfg, unsigned i)
@@ -186,6 +187,7 @@ enum check_result check_program(struct check_run *c)
 	enum check_result result = CHECK_FAILED;
 
 	c->reads_completions = strstr(said, READS_COMPLETIONS);
+	c->loaded = err ? err == -ETIMEDOUT : code != EXIT_NOT_LOADED;
 	if (code == CHECK_PASSED && take_version(c, said))
 		return CHECK_PASSED;
 	if (err == -ETIMEDOUT) {
@@ -239,7 +241,7 @@ static bool read_next_text(const struct config *running, struct config_text *tex
 	return read;
 }
 
-void check_installed_start(const struct config *running, char *why, size_t size)
+bool check_installed_start(const struct config *running, char *why, size_t size)
 {
 	static const atomic_bool never;
 	struct check_run c = { .running = running, .text = &running->text, .cancel = &never };
@@ -248,7 +250,7 @@ void check_installed_start(const struct config *running, char *why, size_t size)
 	c.program = open(program_path(), O_PATH | O_CLOEXEC);
 	if (c.program < 0) {
 		(void)snprintf(why, size, "%.500s: %s", program_path(), strerror(errno));
-		return;
+		return false;
 	}
 	if (read_next_text(running, &next))
 		c.text = &next;
@@ -264,4 +266,5 @@ void check_installed_start(const struct config *running, char *why, size_t size)
 	}
 	config_text_free(&next);
 	close(c.program);
+	return c.loaded;
 }

@@ -32,6 +32,7 @@ struct check_run {
 	/* The result: the program's version, or for people why it cannot take over. */
 	char version[64], why[4096];
 	bool reads_completions; /* net/zerocopy.h */
+	bool loaded;		/* false: the exec or the dynamic linker has failed */
 };
 
 /* Runs the child, for 10 s at most. Any thread that may block. */
@@ -39,7 +40,7 @@ enum check_result check_program(struct check_run *c);
 
 /* The two functions of struct installed_program (live/config_watch.h). Both may block. */
 uint64_t check_installed_stamp(void);
-void check_installed_start(const struct config *running, char *why, size_t size);
+bool check_installed_start(const struct config *running, char *why, size_t size);
 
 /* The child's part. start_threads returns 0, or -errno after a log line. */
 _Noreturn void check_answer(const struct config *cfg, int (*start_threads)(const struct config *));

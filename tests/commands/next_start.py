@@ -3,6 +3,7 @@
 import importlib
 import shutil
 import sys
+import time
 from unittest import mock
 
 import deployment_fixture
@@ -12,6 +13,7 @@ from pair_fixture import TOP, PairTest
 
 sys.path.insert(0, str(TOP / "conf/pair"))
 reasons = importlib.import_module("reasons")
+REFRESH_S, INSTALL_S = 1, 30  # target/live/config_watch.c
 
 
 class Installed:
@@ -56,6 +58,31 @@ class Server(Installed, CommandTest):
         self.objects("zero_copy: unknown key")
         self.config.write_text(original)
         self.agrees()
+
+    def test_status_awaits_the_check_of_a_new_program(self):
+        self.install("echo iops: unknown key; exit 1")
+        began = time.monotonic()
+        done = self.holdfast("status", "--check")
+        if time.monotonic() - began < REFRESH_S:
+            self.assertEqual((done.status, "iops: unknown key" in done.out), (1, True), done)
+        self.install("")
+        soon(lambda: not self.holdfast("status", "--check").status)
+
+    def test_only_can_stop_objects_to_an_unfinished_installation(self):
+        def not_executable():
+            self.install("")
+            self.DAEMON.chmod(0o600)
+
+        for text, begin in (("No such file", self.DAEMON.unlink), ("Permission denied", not_executable),
+                            ("libnew.so", lambda: self.install("echo libnew.so: cannot open shared object file; exit 127"))):
+            began = time.monotonic()
+            begin()
+            done = self.holdfast("status", "--check")
+            if time.monotonic() - began < INSTALL_S:
+                self.assertEqual(done.status, 0, done)
+            self.objects(text)
+            self.install("")
+            self.agrees()
 
     def test_an_acknowledgement_hides_no_error_in_the_file(self):
         self.install("exit 1")
