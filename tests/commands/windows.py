@@ -198,7 +198,7 @@ class Connect(HyperV):
         self.text(*server)
         self.host.fetch()
         self.assertEqual(self.host.connect(1, "-Check").output.count("store the login"), 4)
-        self.host.run("$windows.Failing = 'Register-IscsiSession'")
+        self.host.run("$windows.Failing = 'iscsicli PersistentLoginTarget'")
         self.host.connect(1)
         self.host.run("$windows.Failing = @()")
         self.host.connect(RESTART)
@@ -221,12 +221,16 @@ class OnePath(HyperV):
         self.host.connect()
         self.assertEqual((self.host.connect().changes, self.host.value("$windows.Features"), len(self.paths())), ([], {}, 2))
 
-    def test_the_first_secret(self):
+    def host_without_chap(self):
         self.text("host", "add", "plain", f"initiators={HV1}.plain")
         self.text("target", "add", f"{IQN}:plain", "hosts=plain")
         host = Windows(self, self, f"{HV1}.plain")
         host.fetch("plain")
         host.connect()
+        return host
+
+    def test_the_first_secret(self):
+        host = self.host_without_chap()
         self.assertEqual(host.value("@(Get-IscsiSession)[0].AuthenticationType"), "NONE")
         self.text("secret", "set", "plain", "--user", "plain", stdin='*a"secret-0123')
         host.fetch("plain")
@@ -242,6 +246,33 @@ class OnePath(HyperV):
         host.run("$windows.Shown.Type = 'NONE'")
         host.connect(RESTART)
         self.assertEqual(host.value("$windows.Stored.Type"), "NONE")
+
+    def test_each_change_of_the_chap_type(self):
+        host = self.host_without_chap()
+        # The worst answer is the new type, for a session that still has the old one.
+        for shown in "Type = 'NONE'; StoredType = 0", "Type = '{new}'; StoredType = $null":
+            for new in "ONEWAYCHAP", "MUTUALCHAP", "NONE", "MUTUALCHAP", "ONEWAYCHAP", "NONE":
+                self.text("host", "set", "--force", "plain", "auth=")
+                if new != "NONE":
+                    self.text("secret", "set", "plain", "--generate")
+                if new == "MUTUALCHAP":
+                    self.text("secret", "set", "plain", "--mutual", "--user", "target", "--generate")
+                host.fetch("plain")
+                host.run(f"$windows.Shown = @{{ {shown.format(new=new)} }}")
+                host.connect(RESTART)
+                host.run("Restart-Computer")
+                self.assertEqual(host.value("@($windows.Stored + $windows.Sessions).Type"), [new, new], shown)
+                self.assertEqual(host.connect().changes, [])
+
+    def test_a_user_that_iscsicli_cannot_store(self):
+        host = self.host_without_chap()
+        self.text("secret", "set", "plain", "--user", "*plain", "--generate")
+        host.fetch("plain")
+        self.assertIn("cannot store this CHAP user", host.connect(1).output)
+        self.assertEqual(host.value("$windows.Stored.Count"), 1)
+        host.run("Restart-Computer")
+        host.connect()
+        self.assertEqual(host.value("$windows.Stored.User"), "*plain")
 
     def test_mutual_chap_and_secrets_that_look_like_code(self):
         self.text("secret", "set", "hv1", stdin="'@$(exit)\u2019`\"x")

@@ -9,7 +9,9 @@ function Start-Initiator([hashtable]$Login, [string]$Command) {
 	$process = [Diagnostics.Process]::Start($info)
 	$secrets = if ($Login.Type -ne 'NONE') { $Login.User, $Login.Secret; if ($Login.Type -eq 'MUTUALCHAP') { $windows.MutualSecret } }
 	$windows.LastIsid++
-	foreach ($text in "address $($Login.Address)", "from $($Login.Source)", "isid $($windows.LastIsid)", "$Command $secrets") {
+	# A login without a source address follows the route.
+	$source = if ($Login.Source -eq '0.0.0.0') { @(Find-NetRoute -RemoteIPAddress $Login.Address)[0].IPAddress } else { $Login.Source }
+	foreach ($text in "address $($Login.Address)", "from $source", "isid $($windows.LastIsid)", "$Command $secrets") {
 		$process.StandardInput.WriteLine($text)
 		$answer = $process.StandardOutput.ReadLine()
 	}

@@ -268,12 +268,16 @@ function Get-StoredLogin([string]$Target, [ipaddress]$Address, [int]$Port) {
 	}
 }
 
+function Assert-StorableUser($Auth) {
+	if ($Auth.user -match '^[*-]|"') { throw 'iscsicli cannot store this CHAP user (expected no quotes, and no * or - at its start).' }
+}
+
 # Stores a login without a session. Old: a stored login whose network card it is to use.
 function Add-StoredLogin([string]$Target, [ipaddress]$Address, [int]$Port, $Auth, $Old) {
 	$instance, $card, $user, $secret = '*', '*', '*', '*'
 	if ($Old -and $Old.InitiatorPortNumber -ne $anyPort) { $instance, $card = $Old.InitiatorInstance, $Old.InitiatorPortNumber }
 	if ($Auth.user) {
-		if ($Auth.user -match '^[*-]|"') { throw 'iscsicli cannot store this CHAP user (expected no quotes, and no * or - at its start).' }
+		Assert-StorableUser $Auth
 		# In hexadecimal, because PowerShell 5.1 and iscsicli both interpret some characters.
 		$user, $secret = $Auth.user, ('0x' + [BitConverter]::ToString([Text.Encoding]::UTF8.GetBytes($Auth.secret)).Replace('-', ''))
 	}
@@ -284,7 +288,9 @@ function Add-StoredLogin([string]$Target, [ipaddress]$Address, [int]$Port, $Auth
 }
 
 # Replaces the stored logins to a portal: one for the session, and with MPIO one for each other network card that had one.
-function Update-StoredLogin([string]$Target, [ipaddress]$Address, [int]$Port, $Auth, [hashtable]$Session) {
+# NewSession: the identifier of the session, if this run has opened it.
+function Update-StoredLogin([string]$Target, [ipaddress]$Address, [int]$Port, $Auth, [string]$NewSession) {
+	if (-not $NewSession) { Assert-StorableUser $Auth }
 	$stored = @(Get-StoredLogin $Target $Address $Port)
 	try {
 		foreach ($old in $stored) {
@@ -292,11 +298,10 @@ function Update-StoredLogin([string]$Target, [ipaddress]$Address, [int]$Port, $A
 				$old.TargetPortal.Address $old.TargetPortal.Port
 			if ($LASTEXITCODE) { throw "iscsicli RemovePersistentTarget failed: $said" }
 		}
-		# Register-IscsiSession has no parameter for the type of authentication. A session that shows NONE may still use CHAP.
-		$dropsChap = -not $Auth.user -and ($stored | Where-Object { $_.LoginOptions.AuthType })
-		if ($Session.Type -eq (Get-AuthenticationType $Auth) -and -not $dropsChap) {
+		# Register-IscsiSession stores the session's type of authentication, which is certain only for a new session.
+		if ($NewSession) {
 			$chap = Get-ChapArgument $Auth
-			Register-IscsiSession -SessionIdentifier $Session.Id -IsMultipathEnabled $mpio @chap
+			Register-IscsiSession -SessionIdentifier $NewSession -IsMultipathEnabled $mpio @chap
 		} else {
 			Add-StoredLogin $Target $Address $Port $Auth $(if ($stored) { $stored[0] })
 		}
@@ -334,7 +339,7 @@ function Connect-Path([string]$Target, [string]$Portal, $Auth) {
 	$sessions = @(foreach ($candidate in Get-IscsiSession | Where-Object { $_.TargetNodeAddress -eq $Target -and $_.IsConnected }) {
 		Get-IscsiConnection -IscsiSession $candidate |
 			Where-Object { ($_.TargetAddress -as [ipaddress]) -eq $address -and $_.TargetPortNumber -eq $port } |
-			ForEach-Object { @{ Id = $candidate.SessionIdentifier; Source = "$($_.InitiatorAddress)"; Type = "$($candidate.AuthenticationType)" } }
+			ForEach-Object { @{ Source = "$($_.InitiatorAddress)" } }
 	})
 	$stored = @(Get-StoredLogin $Target $address $port)
 	$isTidy = $stored -and -not (Test-Surplus $stored.InitiatorPortNumber)
@@ -356,14 +361,14 @@ function Connect-Path([string]$Target, [string]$Portal, $Auth) {
 		$others = if ($stored.Count -gt 1) { ", and replace $($stored.Count) stored logins with one for each path" } else { '' }
 		Invoke-Change "$verb to $Target at $address from $source$others" {
 			Set-MutualSecret $Auth
-			$session = if ($usable) { $usable[0] } else {
+			$newSession = if (-not $usable) {
 				$route = @{ TargetPortalAddress = "$address"; TargetPortalPortNumber = $port; InitiatorPortalAddress = $source }
 				$null = Find-Target $Target $route
 				$options = @{ AuthenticationType = $type; IsMultipathEnabled = $mpio; IsPersistent = -not $stored }
-				@{ Id = (Connect-IscsiTarget -NodeAddress $Target @route @options @chap).SessionIdentifier; Type = $type }
+				(Connect-IscsiTarget -NodeAddress $Target @route @options @chap).SessionIdentifier
 			}
 			# Stored logins go only after a session exists that can replace them.
-			if (-not $isStored -and ($usable -or $stored)) { Update-StoredLogin $Target $address $port $Auth $session }
+			if (-not $isStored -and ($usable -or $stored)) { Update-StoredLogin $Target $address $port $Auth $newSession }
 			Save-State "$path,shown" (Get-ShownType @(Get-StoredLogin $Target $address $port))
 		}
 	}
