@@ -264,6 +264,15 @@ class OnePath(HyperV):
                 self.assertEqual(host.value("@($windows.Stored + $windows.Sessions).Type"), [new, new], shown)
                 self.assertEqual(host.connect().changes, [])
 
+    def test_a_stored_login_that_does_not_work_is_replaced(self):
+        self.host.run("$windows.Shown.StoredType = $null")
+        self.host.connect()
+        self.host.run("$windows.Stored[0].Type = 'NONE'; Restart-Computer")
+        self.assertEqual(len(self.paths()), 1)
+        self.host.connect()
+        self.host.run("Restart-Computer")
+        self.assertEqual(len(self.paths()), 2)
+
     def test_a_user_that_iscsicli_cannot_store(self):
         host = self.host_without_chap()
         self.text("secret", "set", "plain", "--user", "*plain", "--generate")

@@ -348,15 +348,15 @@ function Connect-Path([string]$Target, [string]$Portal, $Auth) {
 	# Without MPIO, a target cannot have a second session.
 	$usable = @($sessions | Where-Object { -not $mpio -or $_.Source -in $sources })
 	$hasType = (Get-ShownType $stored) -in "types $($authNumbers[$type])", (Get-RegistryValue $stateKey "$path,shown")
-	# If only another network card has a session, the stored login may be that card's.
-	$isStored = $isTidy -and $hasType -and $storedHash -eq $hash -and ($usable -or -not $sessions)
+	# Without a usable session, the stored login may be wrong in a way that Windows does not show, or be another network card's.
+	$isStored = $isTidy -and $hasType -and $storedHash -eq $hash -and $usable
 	$isSurplus = $sessions -and (Test-Surplus $sessions.Source) -and (-not $isTidy -or $sessions.Count -gt $stored.Count)
 
 	# The sessions that exist keep their secret and source address until the restart.
 	if (-not $Check -and $sessions -and ($isSurplus -or -not $usable -or $storedHash -ne $hash)) {
 		Save-State SessionsChanged ([datetime]::UtcNow.Ticks)
 	}
-	if (-not $usable -or -not $isStored) {
+	if (-not $isStored) {
 		$verb = if ($usable) { 'store the login' } else { 'log in' }
 		$others = if ($stored.Count -gt 1) { ", and replace $($stored.Count) stored logins with one for each path" } else { '' }
 		Invoke-Change "$verb to $Target at $address from $source$others" {
@@ -368,7 +368,7 @@ function Connect-Path([string]$Target, [string]$Portal, $Auth) {
 				(Connect-IscsiTarget -NodeAddress $Target @route @options @chap).SessionIdentifier
 			}
 			# Stored logins go only after a session exists that can replace them.
-			if (-not $isStored -and ($usable -or $stored)) { Update-StoredLogin $Target $address $port $Auth $newSession }
+			if ($usable -or $stored) { Update-StoredLogin $Target $address $port $Auth $newSession }
 			Save-State "$path,shown" (Get-ShownType @(Get-StoredLogin $Target $address $port))
 		}
 	}
