@@ -13,7 +13,7 @@ from pair_fixture import TOP, PairTest
 
 sys.path.insert(0, str(TOP / "conf/pair"))
 reasons = importlib.import_module("reasons")
-REFRESH_S, INSTALL_S = 1, 30  # target/live/config_watch.c
+REFRESH_S, POLL_S, INSTALL_S = 1, 2, 30  # target/live/config_watch.c
 
 
 class Installed:
@@ -67,6 +67,13 @@ class Server(Installed, CommandTest):
             self.assertEqual((done.status, "iops: unknown key" in done.out), (1, True), done)
         self.install("")
         soon(lambda: not self.holdfast("status", "--check").status)
+
+    def test_a_new_program_is_not_run_unasked(self):
+        began = time.monotonic()
+        self.install(f"touch {self.dir}/ran")
+        time.sleep(POLL_S + 0.5)
+        self.assertTrue(not (self.dir / "ran").exists() or time.monotonic() - began >= INSTALL_S)
+        soon(lambda: self.request(cmd="status") and (self.dir / "ran").exists())
 
     def test_only_can_stop_objects_to_an_unfinished_installation(self):
         def not_executable():
