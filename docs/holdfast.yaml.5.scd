@@ -218,7 +218,8 @@ Relative paths of LUNs start at *data_dir*, those of secret files at this file's
 
 	One session may use a quarter of the buffers, and one LUN about half. Beyond that, reads
 	wait for a buffer, and so do writes that bring no unsolicited data. They get TASK SET FULL
-	after 10 s, or after 1 s in which no waiting command of the LUN got a buffer. Other commands
+	after 10 s, or after 1 s in which no waiting command of the LUN got a buffer. In the second
+	case, no command of that LUN waits until its backend has completed a request. Other commands
 	cannot wait: they may exceed the limits a little while commands wait, and then get TASK SET
 	FULL.
 

@@ -45,11 +45,21 @@ static void serve_gates(struct buffer_queue *q)
 	}
 }
 
+/* Grows whenever the backend ends a unit. Never 0. */
+static uint64_t backend_progress(const struct buffer_queue *q)
+{
+	const struct lu_view *v = caa_container_of(q, const struct lu_view, buffer_queue);
+
+	return v->seq - v->pending + 1;
+}
+
 static void end_long_waits(struct buffer_queue *q)
 {
 	const bool stalled = reactor_now() - q->progress_ns >= BUFFER_STALL_MS * MS;
 
 	q->checked_ns = reactor_now();
+	if (stalled)
+		q->stalled_at = backend_progress(q);
 	for (unsigned checked = 0; checked < q->ngates;) {
 		struct buffer_waiters *w = next_gate(q);
 
@@ -110,6 +120,11 @@ void buffer_queue_leave(struct lu_cmd *c)
 bool buffer_queue_moves(const struct buffer_queue *q)
 {
 	return q->ngates && reactor_now() - q->progress_ns < CHECK_MS * MS;
+}
+
+bool buffer_queue_is_stalled(const struct buffer_queue *q)
+{
+	return q->stalled_at == backend_progress(q);
 }
 
 void buffer_queue_release(struct lun_gate *g)

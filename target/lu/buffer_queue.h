@@ -43,7 +43,8 @@ struct buffer_queue_ops {
 
 /* A member of struct lu_view. */
 struct buffer_queue {
-	unsigned ngates; /* 0: no command waits, and the other members are not valid */
+	uint64_t stalled_at; /* the backend's progress at the latest stall; 0: none */
+	unsigned ngates;     /* 0: no command waits, and the members below are not valid */
 	struct cds_list_head gates;
 	const struct buffer_queue_ops *ops;
 	uint64_t progress_ns; /* when a command last got its buffer, or the empty queue got one */
@@ -63,6 +64,12 @@ void buffer_queue_add(struct lu_cmd *c, const struct buffer_queue_ops *ops);
 void buffer_queue_leave(struct lu_cmd *c);
 /* Whether commands wait, and have recently got buffers. Then the LU does not hang. */
 bool buffer_queue_moves(const struct buffer_queue *q);
+/*
+ * Whether the queue has stalled, and the backend has ended no unit since. Then no command may wait:
+ * hosts repeat the refused commands, which would fill their windows again and again, without
+ * getting old enough for net/stall.h.
+ */
+bool buffer_queue_is_stalled(const struct buffer_queue *q);
 /* Calls give_up() for the gate's commands. For a handover. */
 void buffer_queue_release(struct lun_gate *g);
 

@@ -234,7 +234,7 @@ static bool may_wait(struct runner *r, enum scsi_next next)
 	if (c->in || c->out || c->need_scratch || !(reads || writes) || !r->cmd.gate)
 		return false;
 	return c->op->flags & OP_BLOCK && !r->cmd.gate->witness && order_is_new(&r->cmd.order) &&
-	       r->ops->may_wait;
+	       r->ops->may_wait && !buffer_queue_is_stalled(&r->cmd.gate->view->buffer_queue);
 }
 
 __attribute__((noinline)) static bool need_scarce_buffers(struct runner *r, enum scsi_next next)

@@ -124,6 +124,26 @@ CASE(buffer_waits_of_two_luns_may_fill_the_window)
 		expect_good(others[i]);
 }
 
+/* The host repeats refused commands. If they waited again, they would keep its window closed. */
+CASE(buffer_waits_resume_only_with_the_disk)
+{
+	struct client *c = start_waiting();
+	struct request *r;
+
+	EXPECT(request_wait(reads[DEPTH - 1]) == SAM_TASK_SET_FULL);
+	expect_answer("a repeated read", send_read(c, 0, 0, BLOCKS), SAM_TASK_SET_FULL, 0);
+	sim_run_on(20000 * MS);
+	expect_answer("a later read", send_read(c, 0, 0, BLOCKS), SAM_TASK_SET_FULL, 0);
+	disk_release_oldest(0);
+	sim_run_on(2 * JITTER);
+	send_read(c, 0, 0, BLOCKS); /* takes the free buffer */
+	r = send_read(c, 0, 0, BLOCKS);
+	sim_run_on(JITTER);
+	EXPECT(!r->done_at);
+	expect_reads(SHARE);
+	expect_good(r);
+}
+
 CASE(buffer_waits_of_a_slow_lun_end)
 {
 	struct request *r;
