@@ -302,8 +302,8 @@ marked (+) below appear only on a terminal or with *--wide*.
 	Besides the conditions in _docs/operate.md_, a configuration that cannot start means no. So does,
 	until it is acknowledged, a disk or *state_dir* that the next start would not find or open,
 	or an installed *holdfastd* that could not start with the configuration. *status* reports that
-	too, and waits up to 1 s for the check of a new program. If the program or one of its libraries
-	is missing, *status* first allows 30 s for the installation to finish.
+	too, and waits up to 1 s for the check of a new program. If the program cannot be executed or
+	lacks a library, *status* first allows 30 s for the installation to finish.
 	A gateway also says no if a host's reservation key is missing on a path to a LUN's next owner.
 
 *support* [*--config* _FILE_] [_FILE_]
