@@ -167,6 +167,15 @@ scratch_sector() {
 	done
 }
 
+# For trace_mode: writes without FUA to a file on DRBD, each followed by a flush. Adds to $expect.
+flushed_writes() {
+	bench -l "$lun" -q 1 -c 2 -r0 -s --flush 1
+	sync -d "$path"
+	expect+=" ignore=$(scratch_sector "$name")"
+	load "$lun" 1 16 "$expect paired=1 flushes=yes" -s --flush 1
+	sync -d "$path"
+}
+
 # trace_mode KEY SEED: writes to each LUN, and leaves the trace in /hf/trace. SEED selects a block that is not allocated.
 trace_mode() {
 	local lun name path copies flushes first others expect
@@ -180,13 +189,7 @@ trace_mode() {
 		expect="name=$name copies=$copies flushes=$flushes disks=$first/${others// //}"
 		# It depends on a flush, and a device has no spare block for drbd_flush_wait().
 		[[ $name/$1 != drbd_*off ]] || expect+=" late=$others"
-		if [[ $name == drbdfile_* ]]; then
-			bench -l "$lun" -q 1 -c 2 -r0 -s --flush 1
-			sync -d "$path"
-			expect+=" ignore=$(scratch_sector "$name")"
-			load "$lun" 1 16 "$expect paired=1 flushes=yes" -s --flush 1
-			sync -d "$path"
-		fi
+		[[ $name/$flushes != drbdfile_*/yes ]] || flushed_writes
 		load "$lun" 1 4 "$expect" -s --fua
 		load "$lun" 48 48 "$expect" -s --fua
 		case $name/$1 in
@@ -194,6 +197,9 @@ trace_mode() {
 		*file_*) load "$lun" 1 1 "$expect allocates=1 flushes=any" --fua --seed "$2" ;;
 		plain*/*libaio) load "$lun" 1 48 "$expect volatile=1 flushes=any" -s ;;
 		esac
+		# A moment after writes without FUA, the daemon flushes once more (target/lu/unflushed.h).
+		# So they follow the runs that must have no flush.
+		[[ $name/$flushes != drbdfile_*/no ]] || flushed_writes
 	done 3</tmp/luns
 	echo "runs $RUNS" >$TRACING/trace_marker
 	kill $!
