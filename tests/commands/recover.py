@@ -612,7 +612,7 @@ class Ssh(RecoverTest):
         refused = self.attempt("--json", "--dry-run", self.to)
         self.assertIn(refused.json()["ssh_key"], refused.err)
         fingerprint = subprocess.check_output(["ssh-keygen", "-lf", self.dir / "host.pub"], text=True).split()[1]
-        self.assertIn(fingerprint, str(refused.json()["findings"]))
+        self.assertIn(f"{fingerprint} is trusted for [127.0.0.1]:{SECOND_PORT}:", str(refused.json()["findings"]))
         (self.dir / "authorized_keys").write_text(refused.json()["ssh_key"])
         self.recover(self.to, RESTARTED)
         self.assertEqual(self.values(), [1, 1, 1])

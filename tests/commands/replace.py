@@ -113,6 +113,11 @@ class Files(ReplaceTest):
         self.assertEqual(self.recover(*arguments), "restored")
         self.assert_restored([1, 2, 2])
 
+    def test_a_configuration_with_an_error(self):
+        self.restart_without("disk.img")
+        self.config.write_text(self.config.read_text() + "no_such_key: 1\n")
+        self.is_refused("no_such_key")
+
     def test_the_new_file_system_is_not_mounted_again(self):
         self.restart_without("disk.img")
         point = self.root / "new"

@@ -51,7 +51,8 @@ class Changes(ClusterTest):
         text = self.owner.text("cluster", "export")
         for wrong, reason in ((text + "reactors: 4\n", "own file"),
                               (text + "discovery_auth: {user: u, secret_file: /s}\n", "file of its own"),
-                              (text.replace("size: 1M", "size: big"), ":9: targets[0].luns[0].size"), ("- a\n", "mapping"), ("", "empty")):
+                              (text.replace("size: 1M", "size: big"), ":9: targets[0].luns[0].size"), ("- a\n", "mapping"), ("", "empty"),
+                              ("a: 1\nb: ]\n", "line 2: ")):
             done = self.owner.holdfast("cluster", "import", "-", stdin=wrong)
             self.assertEqual(done.status, 1)
             self.assertIn(reason, done.err)

@@ -155,12 +155,31 @@ static void test_damaged_identity(void)
 	}
 }
 
+/* A restore waits while the state is open, and must not stop for one that is absent or damaged. */
+static void test_clearing_a_failure(void)
+{
+	struct saved_image img;
+	struct saved *saved;
+
+	begin();
+	CU_ASSERT_EQUAL(saved_clear_failure("state", names, false), 0);
+	CU_ASSERT_EQUAL_FATAL(saved_open("state", names, false, &saved, &img, err, sizeof(err)), 0);
+	CU_ASSERT_EQUAL(saved_clear_failure("state", names, false), -EBUSY);
+	saved_close(saved);
+	CU_ASSERT_EQUAL(system("truncate -s 100 state/*.state"), 0);
+	CU_ASSERT_EQUAL(saved_open("state", names, false, &saved, &img, err, sizeof(err)),
+			-EBADMSG);
+	saved_close(saved);
+	CU_ASSERT_EQUAL(saved_clear_failure("state", names, false), 0);
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = {
 		UNIT(test_malformed_records),  UNIT(test_records_out_of_order),
 		UNIT(test_unreadable_journal), UNIT(test_disk_of_another_server),
 		UNIT(test_disk_without_mark),  UNIT(test_damaged_identity),
+		UNIT(test_clearing_a_failure),
 	};
 	char dir[128], command[sizeof(dir) + 16];
 	int failed;
