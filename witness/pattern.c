@@ -9,7 +9,8 @@
  *   EXISTING KEY with 32-bit keys: a hash of the cluster's name in the upper half, the node in
  *   the lower half. They fence with PREEMPT AND ABORT.
  * - fence_mpath: the same, but with configured keys. Each node uses REGISTER on every path.
- * - sbd: each node reads its slot (block 1 + 2n) and its mailbox (block 2 + 2n) every second.
+ * - sbd: each node reads the header (block 0), its slot (block 1 + 2n) and its mailbox
+ *   (block 2 + 2n) every second.
  * - o2cb: each node reads the heartbeat region and writes its own block in it, every 2 s.
  * - sanlock: each node reads the lockspace (1 MiB, or 8 MiB with 4 KiB blocks) and writes its own
  *   sector in it, every 20 s. With another I/O timeout (-o) the period is twice that timeout.
@@ -152,18 +153,26 @@ static bool is_mailbox(const struct witness_rhythm *r)
 	       r->off / r->len >= 2 && r->off / r->len <= 2 + 2 * SBD_SLOTS && sbd_loop(r);
 }
 
-/* sbd reads the slot of the node, too, which lies in front of its mailbox. */
-static bool sbd_slot_read(const struct witness *w, const struct witness_rhythm *mbox,
-			  uint64_t mono_ms)
+/*
+ * sbd also reads the slot in front of its mailbox and the header, and nothing else. udev reads the
+ * same blocks among many others whenever it probes the disk, and its probes can be regular.
+ */
+static bool reads_like_sbd(const struct witness *w, const struct witness_rhythm *mbox,
+			   uint64_t mono_ms)
 {
+	bool slot = false;
+
 	for (unsigned i = 0; i < WITNESS_RHYTHMS; i++) {
 		const struct witness_rhythm *r =
 			beating(w, i, mbox->node, WITNESS_ACT_READ, mono_ms);
 
-		if (r && r->len == mbox->len && r->off + r->len == mbox->off && sbd_loop(r))
-			return true;
+		if (!r || r == mbox || !r->off || !sbd_loop(r))
+			continue;
+		if (r->len != mbox->len || r->off + r->len != mbox->off)
+			return false;
+		slot = true;
 	}
-	return false;
+	return slot;
 }
 
 static const struct witness_rhythm *sbd_of(const struct witness *w, unsigned node, uint64_t mono_ms)
@@ -173,7 +182,7 @@ static const struct witness_rhythm *sbd_of(const struct witness *w, unsigned nod
 	for (unsigned i = 0; i < WITNESS_RHYTHMS; i++) {
 		const struct witness_rhythm *r = beating(w, i, node, WITNESS_ACT_READ, mono_ms);
 
-		if (r && is_mailbox(r) && sbd_slot_read(w, r, mono_ms))
+		if (r && is_mailbox(r) && reads_like_sbd(w, r, mono_ms))
 			found = r;
 	}
 	return found;
@@ -296,7 +305,8 @@ static unsigned defended(const struct witness *w, uint64_t mono_ms)
 
 		if (r->used && r->node == w->picture.owner.node &&
 		    (r->act == WITNESS_ACT_DEFEND || r->act == WITNESS_ACT_LOOK) &&
-		    witness_rhythm_beats(r, mono_ms) && period_in(r, 2000, 4500) && r->times > most)
+		    witness_rhythm_beats(r, mono_ms) &&
+		    period_in(r, WITNESS_DEFENCE_MIN_MS, WITNESS_DEFENCE_MAX_MS) && r->times > most)
 			most = r->times;
 	}
 	return most;

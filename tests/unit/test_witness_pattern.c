@@ -173,7 +173,7 @@ static void test_no_pacemaker_on_windows(void)
 	}
 }
 
-static void test_fence_mpath(void)
+static void mpath_cluster(void)
 {
 	ww_world();
 	for (char n = 'a'; n <= 'b'; n++)
@@ -182,6 +182,11 @@ static void test_fence_mpath(void)
 			ww_pr(nx_of(n, i, i), REGISTER, 0, 0, (uint64_t)n - 'a' + 1);
 		}
 	CU_ASSERT_EQUAL(ww_pr(nx_of('a', 1, 1), RESERVE, 5, 1, 0), 0);
+}
+
+static void test_fence_mpath(void)
+{
+	mpath_cluster();
 	ww_wait(20000);
 	CU_ASSERT_EQUAL(ww_sure(WITNESS_FENCE_MPATH), WITNESS_LIKELY);
 	CU_ASSERT_EQUAL(ww_pr(nx_of('a', 1, 1), PREEMPT_AND_ABORT, 5, 1, 2), 0);
@@ -195,6 +200,20 @@ static void test_fence_mpath(void)
 	CU_ASSERT_EQUAL(ww_pr(nx('a'), RESERVE, 5, 1, 0), 0);
 	ww_wait(60000);
 	CU_ASSERT(ww_only(-1));
+}
+
+/* The watchdog's check of docs/kvm-pacemaker.md runs on the owner, and is then stopped. */
+static void test_watchdog_looks(void)
+{
+	mpath_cluster();
+	for (unsigned i = 0; i < 30; i++) {
+		ww_look(nx_of('a', 1, 1), 0);
+		ww_wait(1100);
+	}
+	CU_ASSERT_EQUAL(ww_sure(WITNESS_FENCE_MPATH), WITNESS_LIKELY);
+	ww_wait(60000);
+	CU_ASSERT_EQUAL(ww_count(WITNESS_DEFENDED, 'a'), 0);
+	CU_ASSERT_EQUAL(ww.picture.warnings, 0);
 }
 
 /* ---- heartbeats ------------------------------------------------------------------------------ */
@@ -265,6 +284,58 @@ static void test_sbd_slow(void)
 		CU_ASSERT_EQUAL(ww_sure(WITNESS_SBD), WITNESS_SURE);
 		CU_ASSERT(ww_only(WITNESS_SBD));
 	}
+}
+
+/* Some reads of udev's probe of a multipath device, as captured. Some lie where sbd's would. */
+static void udev_probe(char n, bool blkid)
+{
+	static const uint32_t pages[] = { 16368, 16382, 0, 1, 4, 8, 16, 256, 3, 7, 15, 2 };
+	static const uint32_t sectors[] = { 1, 131071, 0, 1, 29, 2 }; /* kpartx */
+
+	for (unsigned i = 0; blkid && i < sizeof(pages) / sizeof(*pages); i++)
+		ww_io(nx(n), false, pages[i] * 4096, 4096);
+	for (unsigned i = 0; !blkid && i < sizeof(sectors) / sizeof(*sectors); i++)
+		ww_io(nx(n), false, sectors[i] * 512, 512);
+}
+
+static void test_udev_probes(void)
+{
+	for (int blkid = 0; blkid <= 1; blkid++) {
+		two_nodes();
+		for (unsigned i = 0; i < 8; i++) {
+			udev_probe('b', blkid);
+			ww_wait(3000);
+		}
+		ww_wait(60000);
+		CU_ASSERT(ww_only(-1));
+		CU_ASSERT_EQUAL(ww_count(WITNESS_BEAT, 0), 0);
+		CU_ASSERT_EQUAL(ww.picture.warnings, 0);
+		/* They neither end nor move a real heartbeat. */
+		for (unsigned i = 0; i < 60; i++) {
+			sbd_loop('b', 7, 512);
+			if (i >= 6 && i < 30 && i % 3 == 0)
+				udev_probe('b', blkid);
+			ww_wait(1000);
+		}
+		CU_ASSERT_EQUAL(ww_count(WITNESS_BEAT, 'b'), 1);
+		CU_ASSERT_EQUAL(ww.picture.warnings, 0);
+	}
+}
+
+/* Reads of block 0, slower ones, and those of other hosts do not hide a heartbeat. */
+static void test_sbd_beside_other_reads(void)
+{
+	two_nodes();
+	for (unsigned i = 0; i < 40; i++) {
+		if (i >= 30)
+			sbd_loop('a', 0, 512);
+		ww_io(nx('a'), false, 0, 4096);
+		ww_io(nx('b'), false, 1 << 20, 4096);
+		if (i % 5 == 0)
+			ww_io(nx('a'), false, 1 << 20, 4096);
+		ww_wait(1000);
+	}
+	CU_ASSERT_EQUAL(ww_sure(WITNESS_SBD), WITNESS_LIKELY);
 }
 
 /*
@@ -427,4 +498,5 @@ UNIT_MAIN("witness pattern", UNIT(test_windows), UNIT(test_windows_looks),
 	  UNIT(test_windows_challenged), UNIT(test_not_windows), UNIT(test_no_pacemaker_on_windows),
 	  UNIT(test_fence_scsi), UNIT(test_fence_looks), UNIT(test_fence_mpath), UNIT(test_sbd),
 	  UNIT(test_sbd_slow), UNIT(test_pieces), UNIT(test_o2cb), UNIT(test_sanlock),
-	  UNIT(test_noise), UNIT(test_beat_in_noise), UNIT(test_blind))
+	  UNIT(test_noise), UNIT(test_watchdog_looks), UNIT(test_udev_probes),
+	  UNIT(test_sbd_beside_other_reads), UNIT(test_beat_in_noise), UNIT(test_blind))
