@@ -85,10 +85,11 @@ static void defend(struct step *s, enum witness_act act, uint64_t off)
 	bool rhythm = witness_rhythm_beats(r, s->at.mono_ms) && r->period_ms <= QUIET_MS;
 
 	/*
-	 * Reading the keys counts as a defence only if it is regular. A Linux host's watchdog reads
-	 * them, too, but every second.
+	 * Reading the keys counts as a defence only if it is regular. Linux hosts read them, too: a
+	 * watchdog every second, watch(1) every 2 s. Reads that fast can only continue a defence.
 	 */
-	if (act == WITNESS_ACT_LOOK && (!rhythm || r->period_ms < WITNESS_DEFENCE_MIN_MS))
+	if (act == WITNESS_ACT_LOOK &&
+	    (!rhythm || (r->period_ms < WITNESS_DEFENCE_MIN_MS && !o->renews)))
 		return;
 	s->w->defended = s->at;
 	s->w->untold++;
@@ -545,7 +546,7 @@ static void step_stop(struct step *s)
 void witness_step(struct witness *w, const struct witness_event *ev, witness_emit_fn *emit,
 		  void *arg)
 {
-	static void (*const fns[])(struct step * s) = {
+	static void (*const fns[])(struct step *s) = {
 		[WITNESS_EV_START] = step_start,     [WITNESS_EV_LOGIN] = repeat_login,
 		[WITNESS_EV_LOGOUT] = repeat_logout, [WITNESS_EV_PR] = step_pr,
 		[WITNESS_EV_LOOK] = step_look,	     [WITNESS_EV_IO] = step_io,

@@ -202,18 +202,53 @@ static void test_fence_mpath(void)
 	CU_ASSERT(ww_only(-1));
 }
 
-/* The watchdog's check of docs/kvm-pacemaker.md runs on the owner, and is then stopped. */
-static void test_watchdog_looks(void)
+static void owner_looks(unsigned times, unsigned period_ms)
+{
+	for (unsigned i = 0; i < times; i++) {
+		ww_look(nx_of('a', 1, 1), 0);
+		ww_wait(period_ms);
+	}
+}
+
+/* On the owner run the watchdog's check of docs/kvm-pacemaker.md, and later `watch sg_persist`. */
+static void test_linux_looks(void)
 {
 	mpath_cluster();
-	for (unsigned i = 0; i < 30; i++) {
-		ww_look(nx_of('a', 1, 1), 0);
-		ww_wait(1100);
-	}
+	owner_looks(30, 1100);
 	CU_ASSERT_EQUAL(ww_sure(WITNESS_FENCE_MPATH), WITNESS_LIKELY);
 	ww_wait(60000);
+	owner_looks(30, 2050);
+	ww_wait(60000);
+	CU_ASSERT(ww_only(WITNESS_FENCE_MPATH));
 	CU_ASSERT_EQUAL(ww_count(WITNESS_DEFENDED, 'a'), 0);
 	CU_ASSERT_EQUAL(ww.picture.warnings, 0);
+}
+
+static void test_defence_periods(void)
+{
+	mpath_cluster();
+	owner_looks(10, 2400);
+	CU_ASSERT(!ww.picture.owner.renews);
+	mpath_cluster();
+	owner_looks(10, 2500);
+	CU_ASSERT(ww.picture.owner.renews);
+	owner_looks(60, 1000);
+	CU_ASSERT_EQUAL(ww.picture.warnings, 0);
+	ww_wait(15000);
+	CU_ASSERT_EQUAL(ww.picture.warnings, 1u << WITNESS_NO_DEFENCE);
+
+	ww_world();
+	win_login('a');
+	win_register('a');
+	CU_ASSERT_EQUAL(ww_pr(nx_of('a', 1, 1), RESERVE, 5, win_key('a'), 0), 0);
+	owner_looks(3, 4000);
+	ww_wait(60000);
+	CU_ASSERT_EQUAL(ww_count(WITNESS_DEFENDED, 'a'), 0);
+	for (unsigned i = 0; i < 10; i++) {
+		CU_ASSERT_EQUAL(ww_pr(nx_of('a', 1, 1), RESERVE, 5, win_key('a'), 0), 0);
+		ww_wait(1000);
+	}
+	CU_ASSERT(ww.picture.owner.renews);
 }
 
 /* ---- heartbeats ------------------------------------------------------------------------------ */
@@ -336,6 +371,17 @@ static void test_sbd_beside_other_reads(void)
 		ww_wait(1000);
 	}
 	CU_ASSERT_EQUAL(ww_sure(WITNESS_SBD), WITNESS_LIKELY);
+}
+
+static void test_sbd_block_sizes_differ(void)
+{
+	two_nodes();
+	for (unsigned i = 0; i < 10; i++) {
+		ww_io(nx('a'), false, 8192 - 512, 512);
+		ww_io(nx('a'), false, 8192, 4096);
+		ww_wait(1000);
+	}
+	CU_ASSERT(ww_only(-1));
 }
 
 /*
@@ -498,5 +544,6 @@ UNIT_MAIN("witness pattern", UNIT(test_windows), UNIT(test_windows_looks),
 	  UNIT(test_windows_challenged), UNIT(test_not_windows), UNIT(test_no_pacemaker_on_windows),
 	  UNIT(test_fence_scsi), UNIT(test_fence_looks), UNIT(test_fence_mpath), UNIT(test_sbd),
 	  UNIT(test_sbd_slow), UNIT(test_pieces), UNIT(test_o2cb), UNIT(test_sanlock),
-	  UNIT(test_noise), UNIT(test_watchdog_looks), UNIT(test_udev_probes),
+	  UNIT(test_noise), UNIT(test_linux_looks), UNIT(test_defence_periods),
+	  UNIT(test_udev_probes), UNIT(test_sbd_block_sizes_differ),
 	  UNIT(test_sbd_beside_other_reads), UNIT(test_beat_in_noise), UNIT(test_blind))
