@@ -161,6 +161,7 @@ oldest() {
 	path=$sysroot/lib64:$old/$lib:$old/${lib#usr/}:/$lib
 	need_root
 	[ "$(uname -m) $(host_suite)" = 'x86_64 bookworm' ] || { skip "all of it: needs Debian 12 on x86-64"; end; }
+	must "GCC 11" .ci/deps oldest
 	conda_install "$prefix" sysroot_linux-64=2.34
 	must "the libraries of Debian 11" root_make "$old" bullseye --variant=extract \
 		--include="$(packages build | tr ' ' '\n' | grep -e -dev | grep -v libssl | paste -sd,)"
