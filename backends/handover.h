@@ -18,6 +18,7 @@ struct backend_handover {
 	bool reconfigured;
 
 	/* A file or device. */
+	int observer; /* an unlocked descriptor for errors of unfinished write-back, or -1 */
 	bool shrunk, full, image; /* enum trouble */
 	uint32_t space_level;	  /* hosts have been warned so often that its space runs out */
 
@@ -28,9 +29,9 @@ struct backend_handover {
 	uint32_t pid;
 	uint64_t device, inode; /* of its file */
 };
-#define BACKEND_HANDOVER_NONE ((struct backend_handover){ .fd = -1, .memory = -1 })
+#define BACKEND_HANDOVER_NONE ((struct backend_handover){ .fd = -1, .memory = -1, .observer = -1 })
 
-/* ---- the old program; not on a reactor, and never waiting for a disk ------------------------- */
+/* ---- the old program; not on a reactor, and never waiting long for a disk -------------------- */
 
 /* Why the backend cannot be handed over, as a static sentence, or NULL. */
 const char *backend_handover_obstacle(const struct backend *be);
@@ -41,7 +42,8 @@ const char *backend_handover_obstacle(const struct backend *be);
 bool backend_rest(struct backend *be);
 /*
  * Describes an open store after backend_unuse(). The descriptors remain the backend's. Unless it is
- * at_rest, a store that its unfinished I/O could still change gives none.
+ * at_rest, a store that its unfinished I/O could still change gives none, except for a new
+ * h->observer, which is the caller's.
  */
 void backend_save(struct backend *be, bool at_rest, struct backend_handover *h);
 
@@ -53,11 +55,18 @@ void backend_save(struct backend *be, bool at_rest, struct backend_handover *h);
  */
 void backend_inherit(struct backend *be, struct backend_handover *h);
 /*
+ * For another handover before backend_inherit_end(): sets h->error, and h->observer to a duplicate
+ * that is the caller's. Any thread, also during backend_try().
+ */
+void backend_inherit_pass_on(struct backend *be, struct backend_handover *h);
+/* When the store is accepted and will not be opened again: closes the observer. May block. */
+void backend_inherit_end(struct backend *be);
+/*
  * Whether the store was open and locked all the time, so that nobody else has changed it. After
  * backend_try(), on the same thread; any thread once it is in use.
  */
 bool backend_is_inherited(const struct backend *be);
-/* Closes the descriptors of h, and sets them to -1. May block. */
+/* Closes h->fd and h->memory, and sets them to -1. May block. */
 void backend_handover_close(struct backend_handover *h);
 
 #endif

@@ -5,6 +5,7 @@
  */
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -477,6 +478,8 @@ void backend_close(struct backend *be)
 {
 	struct backend *next;
 
+	if (be)
+		backend_inherit_end(be);
 	for (; be; be = next) {
 		next = be->next;
 		if (be->opened)
@@ -523,12 +526,30 @@ void backend_inherit(struct backend *be, struct backend_handover *h)
 	be = bottom_of(be);
 	be->handover = &be->plan->handover;
 	*be->handover = *h;
-	h->fd = h->memory = -1;
+	h->fd = h->memory = h->observer = -1;
 	backend_bind(be, h->image_id);
 	o = &be->plan->o;
 	/* The administrator may have enlarged a file, device or image already, or not. */
 	if (o->size && o->size != h->caps.size && be->ops != &null_ops)
 		o->size = o->path || o->image ? 0 : h->caps.size;
+}
+
+void backend_inherit_pass_on(struct backend *be, struct backend_handover *h)
+{
+	const struct backend_handover *own = bottom_of(be)->handover;
+
+	h->observer = fcntl(__atomic_load_n(&own->observer, __ATOMIC_ACQUIRE), F_DUPFD_CLOEXEC, 0);
+	h->error = __atomic_load_n(&own->error, __ATOMIC_ACQUIRE);
+}
+
+void backend_inherit_end(struct backend *be)
+{
+	struct backend_handover *h = bottom_of(be)->handover;
+
+	if (!h || h->observer < 0)
+		return;
+	close(h->observer);
+	h->observer = -1;
 }
 
 bool backend_is_inherited(const struct backend *be)

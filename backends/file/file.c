@@ -55,8 +55,6 @@ static int watched(struct backend *be, int r)
 {
 	struct file *f = be->priv;
 
-	if (r == -EWOULDBLOCK && be->handover)
-		file_observe(f);
 	if (r)
 		return r;
 	f->be = be;

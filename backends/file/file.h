@@ -147,9 +147,7 @@ struct file {
 	bool no_cache; /* a device without a volatile cache: a failed write loses no other one */
 	bool together; /* io_uring does its short cached reads, many at the end of a turn */
 	bool flushes;  /* it is writable, or was so before a handover */
-	/* Reports errors of write-back while the previous program still has the lock; or -1. */
-	int observer;
-	dev_t dev; /* identity: st_dev and st_ino, or st_rdev and 0 */
+	dev_t dev;     /* identity: st_dev and st_ino, or st_rdev and 0 */
 	ino_t ino;
 	struct places places;	   /* for the registry */
 	char name[72];		   /* the LUN's, for others' error sentences */
@@ -218,10 +216,10 @@ int file_grow(struct backend *be, uint64_t size);
 
 bool file_rest(struct backend *be);
 void file_save(struct backend *be, bool at_rest, struct backend_handover *h);
-/* While f waits for the lock after a handover. May block. */
-void file_observe(struct file *f);
-/* When f is open and has its `be`, before it is used or watched. */
-void file_restore(struct file *f, const struct backend_handover *h);
+/* Before f is opened by its path: sets h->observer if the previous program gave none. May block. */
+void file_observe(const struct file *f, struct backend_handover *h);
+/* When f is open and has its `be`, before it is used or watched. Updates h->error. */
+void file_restore(struct file *f, struct backend_handover *h);
 
 /* ---- file_range.c ---- */
 

@@ -413,6 +413,8 @@ static int file_attach(struct backend *be, struct file *f)
 	struct stat st;
 	int r, peek;
 
+	if (be->handover)
+		file_observe(f, be->handover);
 	if (!stat(f->path, &st)) {
 		r = file_open_existing(be, f, &st);
 		/* A daemon may have been killed after creating it, before this sync. */
@@ -499,8 +501,6 @@ static int file_inherit(struct backend *be, struct file *f, struct backend_hando
 
 static void file_free(struct file *f)
 {
-	if (f->observer >= 0)
-		close(f->observer);
 	registry_leave(f);
 	free(f->path);
 	free(f);
@@ -516,7 +516,7 @@ int file_open(struct backend *be, const struct backend_options *o)
 		return -ENOMEM;
 	}
 	be->priv = f;
-	f->fd = f->observer = -1;
+	f->fd = -1;
 	f->want_size = o->size;
 	f->block_size = o->block_size;
 	f->readonly = o->readonly;

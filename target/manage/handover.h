@@ -4,7 +4,7 @@
  * descriptors of its files in state_dir, and what these contain. The next program opens it without
  * reading, writing or syncing any of them. An RBD image is opened as at a start.
  *
- * A LU with unfinished I/O gives no descriptor. Its lock then keeps the next program off the disk
+ * A LU with unfinished I/O gives no locked descriptor. Its lock keeps the next program off the disk
  * until that I/O has ended (lu/drain.h), and its state is read as at a start. What exists only in
  * memory is kept in either case: RESERVE(6), a failure that is not stored or not reported yet, and
  * the debt of rate limits. Unit attentions go with the sessions (net/handover.h). No write waits at

@@ -84,9 +84,10 @@ static const struct record_member members[] = {
 
 int *lu_handover_fd(struct lu_handover *h, unsigned i, const char **word)
 {
-	static const char *const words[LU_HANDOVER_FDS] = { "disk", "memory", "state", "writers" };
+	static const char *const words[LU_HANDOVER_FDS] = { "disk", "memory", "state", "writers",
+							    "observer" };
 	int *const fds[LU_HANDOVER_FDS] = { &h->disk.fd, &h->disk.memory, &h->state.file.fd,
-					    &h->writers.file.fd };
+					    &h->writers.file.fd, &h->disk.observer };
 
 	if (word)
 		*word = words[i];

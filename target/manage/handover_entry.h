@@ -52,7 +52,7 @@ static inline bool lu_was_open(const struct lu_handover *h)
 	return h->was == LU_WAS_OPEN || h->was == LU_WAS_UNFINISHED;
 }
 
-enum { LU_HANDOVER_FDS = 4 };
+enum { LU_HANDOVER_FDS = 5 };
 /* Its descriptor number i, and a word for it. */
 int *lu_handover_fd(struct lu_handover *h, unsigned i, const char **word);
 

@@ -155,6 +155,7 @@ void opening_inherit_tried(struct opening *o, int r)
 	pthread_mutex_lock(&o->lock);
 	o->handover = NULL;
 	pthread_mutex_unlock(&o->lock);
+	backend_inherit_end(o->be);
 	lu_handover_free(h);
 }
 
@@ -165,6 +166,7 @@ void opening_inherit_pass_on(struct opening *o, struct lu_handover *h)
 		h->was = LU_WAS_UNFINISHED;
 		h->options = o->handover->options;
 		h->disk = o->handover->disk; /* the backend has taken its descriptors */
+		backend_inherit_pass_on(o->be, &h->disk);
 		h->failed |= o->handover->same_lu && o->handover->failed;
 	}
 	pthread_mutex_unlock(&o->lock);

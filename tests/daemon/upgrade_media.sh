@@ -60,11 +60,12 @@ ok "also if the LUN has become read-only" soon state_is protected failed
 end_daemon KILL
 
 # ---- I/O that does not end -----------------------------------------------------------------------
+ln -s "${devices[3]}" "$D/late"
 serve "
       - {lun: 0, name: hung, path: ${devices[1]}, direct: on}
       - {lun: 1, name: memory, backend: memory, size: 1M, filters: \"fault:op=write,hang,while=$D/hang\"}
       - {lun: 2, name: other, path: $D/other.img, size: 1M}
-      - {lun: 3, name: late, path: ${devices[3]}, direct: off}
+      - {lun: 3, name: late, path: $D/late, direct: off}
       - {lun: 4, name: change, path: $D/change.img, size: 1M, filters: \"fault:op=flush,hang,while=$D/hang\"}
       - {lun: 5, name: behind, path: ${devices[4]}, direct: off}"
 # Half of FILE_DIRTY_FIRST starts the write-behind, for which no command waits.
@@ -100,11 +101,12 @@ ok "another disk is served" good write 1 2 512
 ok "the hung one waits for its lock" soon state_is hung waiting_for_lock
 tell preempt 1 0 0xb 0xb
 ok "so no fence is completed" [ "$answer" != "status 00" ]
-rm "$D/hang"
+rm "$D/hang" "$D/late"	# the next program cannot open that disk until its flush has failed
 ok "another upgrade meanwhile" upgrade
 ok "memory has its data, without the write that hung" reads 1 1 0 01
 thaw
 wait "$old" 2> /dev/null
+ln -s "${devices[3]}" "$D/late"
 ok "the disk is served when its I/O has ended" soon state_is hung ready
 set_up soon told "" ask 1 0 $TUR
 ok "after that write" reads 1 0 0 02

@@ -669,6 +669,115 @@ static void test_error_is_handed_over(void)
 	backend_close(be);
 }
 
+enum {
+	FROM_0_6_0 = 1,	   /* the old program gives no observer */
+	WAITS_FIRST = 2,   /* the new program makes an attempt before the flush fails */
+	OTHER_STORE = 4,   /* the path leads to another store for a while */
+	OPENS_TWICE = 8,   /* the store is closed after it was opened */
+	PASSES_ON = 16,	   /* another handover follows before the store is accepted */
+	NEVER_SERVES = 32, /* the LUN is removed while it waits */
+};
+
+static struct backend *heir_new(const struct backend_options *o, struct backend_handover *h)
+{
+	struct backend *be;
+
+	CU_ASSERT_EQUAL_FATAL(backend_new(o, &be, err, sizeof(err)), 0);
+	backend_inherit(be, h);
+	return be;
+}
+
+static void link_set(const char *link, const char *target)
+{
+	unlink(link);
+	CU_ASSERT_FATAL(!symlink(target, link));
+}
+
+/* Returns the heir of a device, after a flush of the old program has failed. */
+static struct backend *heir_of_failed_flush(const struct backend_options *o, unsigned how,
+					    struct backend_handover *h)
+{
+	struct backend *be = open_as(o, 0, NULL);
+	const int old = dup(((struct file *)be->priv)->fd); /* as in a process that lingers */
+	char *buf = suite_buf(MIB);
+
+	backend_unuse(be);
+	backend_save(be, false, h);
+	backend_close(be);
+	if (how & FROM_0_6_0) {
+		close(h->observer);
+		h->observer = -1;
+	}
+	be = heir_new(o, h);
+	if (how & WAITS_FIRST)
+		CU_ASSERT_EQUAL(backend_retry(be), -EWOULDBLOCK);
+	suite_fill(buf, 0, MIB, 1);
+	for (unsigned i = 0; i < 40; i++)
+		CU_ASSERT_EQUAL(pwrite(old, buf, MIB, (off_t)i * MIB), MIB);
+	CU_ASSERT(fdatasync(old) < 0);
+	close(old);
+	free(buf);
+	return be;
+}
+
+static void late_error_check(const char *device, unsigned how)
+{
+	char link[200] = "";
+	const struct backend_options o = options(link, 0), other = options(in_dir("other"), MIB);
+	struct backend_handover h;
+	struct backend *be;
+	int observer;
+
+	backend_close(open_as(&other, 0, NULL));
+	snprintf(link, sizeof(link), "%s/link", dir);
+	link_set(link, device);
+	be = heir_of_failed_flush(&o, how, &h);
+	if (how & OTHER_STORE) {
+		link_set(link, other.path);
+		CU_ASSERT_EQUAL_FATAL(backend_try(be), 0);
+		CU_ASSERT_EQUAL(((struct file *)be->priv)->sync.error, 0);
+		backend_drop(be);
+		link_set(link, device);
+	}
+	if (how & OPENS_TWICE) {
+		CU_ASSERT_EQUAL_FATAL(backend_try(be), 0);
+		backend_drop(be);
+	}
+	if (how & PASSES_ON) {
+		backend_inherit_pass_on(be, &h);
+		backend_close(be);
+		be = heir_new(&o, &h);
+	}
+	observer = be->handover->observer;
+	CU_ASSERT(fcntl(observer, F_GETFD) >= 0);
+	if (how & NEVER_SERVES) {
+		backend_close(be);
+		CU_ASSERT(fcntl(observer, F_GETFD) < 0);
+		return;
+	}
+	CU_ASSERT_EQUAL_FATAL(backend_retry(be), 0);
+	backend_inherit_end(be);
+	CU_ASSERT(fcntl(observer, F_GETFD) < 0);
+	CU_ASSERT(suite_io(be, IO_FLUSH, 0, 0, NULL) < 0);
+	backend_clear_error(be);
+	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
+	backend_close(be);
+}
+
+/* The kernel does not repeat the error to a descriptor that is opened after it was reported. */
+static void test_late_error_is_handed_over(void)
+{
+	const struct medium *m = media_find("loopfull");
+
+	if (m->why[0])
+		SUITE_SKIP(m->why);
+	late_error_check(m->path, 0);
+	late_error_check(m->path, FROM_0_6_0 | WAITS_FIRST | PASSES_ON);
+	late_error_check(m->path, OTHER_STORE);
+	late_error_check(m->path, OPENS_TWICE | PASSES_ON);
+	late_error_check(m->path, NEVER_SERVES);
+}
+
 /* The descriptor of version 0.3.0 has only its flock(). Hosts keep the disk also beside QEMU. */
 static void test_heir_takes_qemu_locks(void)
 {
@@ -768,6 +877,7 @@ int main(int argc, char **argv)
 		UNIT(test_buffered_write_not_on_reactor),
 		UNIT(test_no_space),
 		UNIT(test_error_is_handed_over),
+		UNIT(test_late_error_is_handed_over),
 		UNIT(test_heir_takes_qemu_locks),
 		UNIT(test_late_io_misses_memory),
 		UNIT(test_lost_memory_stays_closed),
