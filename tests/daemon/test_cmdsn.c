@@ -4,9 +4,9 @@
 
 #include "tests/daemon/wire.h"
 
-static const char two_luns[] = "      - {lun: 0, name: m0, backend: memory, size: 16M}\n"
-			       "      - {lun: 1, name: m1, backend: memory, size: 16M, filters: "
-			       "\"fault:op=read,while=%s,hang\"}\n";
+static const char two_luns[] = "      - {lun: 0, name: m0, backend: memory, size: 16M, filters: "
+			       "\"fault:op=read,while=%s,hang\"}\n"
+			       "      - {lun: 1, name: m1, backend: memory, size: 16M}\n";
 
 static void start_hung(const char *top)
 {
@@ -260,7 +260,8 @@ static void test_ignored_data(void)
 
 /*
  * The window closes when it is full of commands that do not end, and opens again later. Immediate
- * commands still work.
+ * commands still work. The session uses one LUN, because with two the target widens the window
+ * after STALL_CHECK_MS (target/net/stall.h).
  */
 static void test_window_closes(void)
 {
@@ -272,10 +273,10 @@ static void test_window_closes(void)
 	unsigned n = 0;
 
 	start_hung("limits: {commands: 8, lun_commands: 8}\n");
-	w = wire_open(NULL, 2);
+	w = wire_open(NULL, 1);
 	first = w->cmdsn;
 	while (n < 64 && (int32_t)(w->maxcmdsn - w->cmdsn) >= 0) {
-		io_read(&io[n], 1, n, 1, bufs[n]);
+		io_read(&io[n], 0, n, 1, bufs[n]);
 		io_start(w, &io[n++]);
 		/* the target sends the new window with its next PDU, so ask for one */
 		CU_ASSERT_FATAL(wire_alive(w));
@@ -286,9 +287,10 @@ static void test_window_closes(void)
 	/* beyond the window: ignored */
 	ping(w, w->cmdsn);
 	CU_ASSERT(wire_quiet(w, WIRE_QUIET_MS));
-	/* immediate: accepted, on the LUN that works */
+	/* immediate: accepted; HEAD OF QUEUE, because the task set is full */
 	io_tur(&imm, 0);
 	imm.immediate = true;
+	imm.attr = ATTR_HEAD;
 	CU_ASSERT(io_good(w, &imm));
 	CU_ASSERT_EQUAL(w->maxcmdsn, w->expcmdsn - 1);
 	daemon_remove("hang");
@@ -318,7 +320,7 @@ static void immediate_flood(uint8_t attr)
 	start_hung("limits: {commands: 8, lun_commands: 8}\n");
 	w = wire_open(NULL, 2);
 	for (unsigned i = 0; i < 600; i++) {
-		io_read(&io[i], 1, i, 1, bufs[i]);
+		io_read(&io[i], 0, i, 1, bufs[i]);
 		io[i].immediate = true;
 		io[i].attr = attr;
 		io_start(w, &io[i]);
@@ -370,17 +372,17 @@ static void test_same_itt(void)
 
 	start_hung(NULL);
 	w = wire_open(NULL, 2);
-	io_read(&first, 1, 0, 1, a);
+	io_read(&first, 0, 0, 1, a);
 	io_start(w, &first);
 	/* the same command with the same number is a retry: ignored while the first is there */
-	io_read(&retry, 1, 0, 1, b);
+	io_read(&retry, 0, 0, 1, b);
 	retry.keep_itt = retry.keep_cmdsn = true;
 	retry.itt = first.itt;
 	retry.cmdsn = first.cmdsn;
 	io_start(w, &retry);
 	io_forget(&retry);
 	CU_ASSERT(wire_quiet(w, WIRE_QUIET_MS));
-	io_read(&second, 0, 0, 1, b);
+	io_read(&second, 1, 0, 1, b);
 	second.keep_itt = true;
 	second.itt = first.itt;
 	io_start(w, &second);
