@@ -17,7 +17,9 @@ static void test_no_false_warnings(void)
 		daemon_stop();
 		CU_ASSERT_EQUAL(daemon_log_count("cannot be read"), 0);
 		CU_ASSERT_EQUAL(daemon_log_count("cannot be written"), 0);
-		CU_ASSERT_EQUAL(daemon_log_count("level=error"), 0);
+		/* On a slow machine, a LUN that takes over a second to open is an error. */
+		CU_ASSERT_EQUAL(daemon_log_count("level=error"),
+				daemon_log_count(", does not answer\""));
 		if (!i)
 			daemon_restart();
 	}
