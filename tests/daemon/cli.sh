@@ -65,14 +65,17 @@ else
 fi
 ok "it is a socket" [ -S "$S" ]
 ok "of mode 0600" [ "$(stat -c %a "$S")" = 600 ]
+# Without TSAN_OPTIONS, because this user may not be able to read the suppressions file in the source tree.
+as_nobody() {
+	timeout 60 env -u TSAN_OPTIONS setpriv --reuid=65534 --regid=65534 --clear-groups "$D/holdfast" --socket "$S" "$@" > "$out" 2> "$err"
+	rc=$?
+}
 if [ "$(id -u)" = 0 ]; then
 	chmod 711 "$D/run"
-	timeout 60 setpriv --reuid=65534 --regid=65534 --clear-groups "$D/holdfast" --socket "$S" status > "$out" 2> "$err"
-	rc=$?
+	as_nobody status
 	ok "another user is refused" says 1 "Permission denied"
 	ok "and told who may" says 1 "only the user that runs holdfastd"
-	timeout 60 setpriv --reuid=65534 --regid=65534 --clear-groups "$D/holdfast" --socket "$S" status --check > "$out" 2> "$err"
-	rc=$?
+	as_nobody status --check
 	ok "for a monitoring system that is no outage" [ "$rc $(cat "$out")" = "3 HOLDFAST UNKNOWN: this user may not ask the daemon" ]
 else
 	skip "permissions: not root, so nobody else to be"
