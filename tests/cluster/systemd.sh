@@ -110,6 +110,10 @@ under_load "echo 'user: holdfast' >>$config
 	systemctl start holdfast"
 life_cycle holdfast "$(server_says 'id -u holdfast') 800000" # CAP_SYS_NICE
 
+say "the support file has the daemon's log from the journal"
+server 'holdfast support /tmp/support.txt
+	sed -n "/^===== log =====/,/^===== /p" /tmp/support.txt | grep event=ready'
+
 say "systemctl stop after an upgrade"
 server 'holdfast upgrade; systemctl stop holdfast; closed'
 expect "the service" "$(unit ActiveState,NFileDescriptorStore,Result)" "inactive 0 success"

@@ -24,6 +24,7 @@ class Wiring(GuideTest):
         self.check_init()
         self.run_guide("direct-cables", "server")
         self.check_scripts()
+        self.check_unreachable_target()
         self.check_hosts_without_steps()
         self.check_paths()
         self.check_steps()
@@ -56,10 +57,21 @@ class Wiring(GuideTest):
         self.text("host", "add", "hv=iqn.1991-05.com.microsoft:hv,10.77.2.0/24,10.77.3.0/24")
         self.assertEqual(networks_in(self.text("host", "script", "hv")), "23")
 
+    def check_unreachable_target(self):
+        self.text("target", "add", f"{PREFIX}:far", "portals=storage3", f"initiators={PREFIX}:a,{PREFIX}:b")
+        self.assertEqual([f"{PREFIX}:far" in self.text("host", "script", host) for host in "ab"], [False, True])
+        self.text("target", "remove", "--force", f"{PREFIX}:far")
+
+    def await_paths_up(self, count):
+        soon(lambda: [path["state"] for path in self.request(cmd="host paths")["paths"]].count("up") == count)
+
     def check_hosts_without_steps(self):
+        for session in [self.log_in("b", "data", network) for network in (3, 4)]:
+            self.initiators.tell("logout", session)
+        self.await_paths_up(0)
         for path in ("hv", "data", 2), ("hv", "data", 3), ("a", "data", 1), ("b", "quorum", 3), ("b", "quorum", 4):
             self.log_in(*path)
-        soon(lambda: [path["state"] for path in self.request(cmd="host paths")["paths"]].count("up") == 5)
+        self.await_paths_up(5)
         self.assertEqual(self.steps("lun offline --dry-run shared"), [])
 
     def check_paths(self):

@@ -84,7 +84,8 @@ notifications:
         soon(lambda: secret("hook") in self.daemon.text())
         # The daemon logs none of these, but a library or a later version could.
         logged = [*map(secret, ["chap", "previous", "file", "mutualfile"]), json.dumps(f'{MARK}"mutu\\al{MARK}'), f"a {MARK}x b", *key,
-                  token[0], CEPH_KEY, f"https://{secret('host')}/{secret('old')}", f"smtps://u:{secret('old')}@mail",
+                  f"in{secret('chap')}word", token[0], CEPH_KEY, f"https://{secret('host')}/{secret('old')}",
+                  f"smtps://u:{secret('old')}@mail",
                   f'password="{MARK} {MARK}"', f"by webhook has failed: curl: (6) Could not resolve host: {secret('host')}",
                   f"alias: data secret:{secret('folded')}", f'log_level: found "{secret("cut off")}']
         sections = self.collect(logged=logged)
@@ -184,8 +185,13 @@ class Hangs(Support, CommandTest):
         self.need_mounts()
         self.daemon.process.send_signal(signal.SIGSTOP)
         mount_dead(self, self.dir / "state")
+        lock = self.dir / "lock"
+        (self.dir / "ip").write_text(f"#!/bin/sh\nexec flock {lock} sleep 600\n")
+        (self.dir / "ip").chmod(0o755)
         self.has(self.collect("--config", self.config),
                  {"status": "no answer", "stored histories": "no answer", "configuration file": "name: disk"})
+        self.assertTrue(lock.exists())
+        soon(lambda: subprocess.run(["flock", "-n", lock, "true"]).returncode == 0)  # no process of that section is left
 
 
 main()
