@@ -69,6 +69,7 @@ class Wiring(GuideTest):
         for session in [self.log_in("b", "data", network) for network in (3, 4)]:
             self.initiators.tell("logout", session)
         self.await_paths_up(0)
+        self.assertEqual(self.steps("lun offline --dry-run shared"), [])
         for path in ("hv", "data", 2), ("hv", "data", 3), ("a", "data", 1), ("b", "quorum", 3), ("b", "quorum", 4):
             self.log_in(*path)
         self.await_paths_up(5)

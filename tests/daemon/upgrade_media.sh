@@ -114,6 +114,8 @@ tell ask 1 0 $READ_KEYS
 ok "with its registration" [ "${answer: -16}" = 000000000000000b ]
 ok "a flush that has failed in the old program is reported" soon state_is late failed
 ok "and so is a write-behind" soon state_is behind failed
+opened_once() { [ "$(find "/proc/$daemon/fd" -lname "$1" | wc -l)" = 1 ]; }
+ok "the descriptor that got the error is closed" soon opened_once "${devices[3]}"
 rm "$D/m/filler"
 hf lun recover late
 ok "a RESERVE(6) has ended with its session, although a change hung" soon good write 1 3 512

@@ -676,6 +676,7 @@ enum {
 	OPENS_TWICE = 8,   /* the store is closed after it was opened */
 	PASSES_ON = 16,	   /* another handover follows before the store is accepted */
 	NEVER_SERVES = 32, /* the LUN is removed while it waits */
+	OTHER_DEVICE = 64, /* with OTHER_STORE: that store is a device */
 };
 
 static struct backend *heir_new(const struct backend_options *o, struct backend_handover *h)
@@ -733,7 +734,7 @@ static void late_error_check(const char *device, unsigned how)
 	link_set(link, device);
 	be = heir_of_failed_flush(&o, how, &h);
 	if (how & OTHER_STORE) {
-		link_set(link, other.path);
+		link_set(link, how & OTHER_DEVICE ? media_find("loop512")->path : other.path);
 		CU_ASSERT_EQUAL_FATAL(backend_try(be), 0);
 		CU_ASSERT_EQUAL(((struct file *)be->priv)->sync.error, 0);
 		backend_drop(be);
@@ -774,6 +775,7 @@ static void test_late_error_is_handed_over(void)
 	late_error_check(m->path, 0);
 	late_error_check(m->path, FROM_0_6_0 | WAITS_FIRST | PASSES_ON);
 	late_error_check(m->path, OTHER_STORE);
+	late_error_check(m->path, OTHER_STORE | OTHER_DEVICE);
 	late_error_check(m->path, OPENS_TWICE | PASSES_ON);
 	late_error_check(m->path, NEVER_SERVES);
 }

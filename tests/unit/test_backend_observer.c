@@ -21,8 +21,10 @@ static const struct backend_options options = {
 static atomic_int failing_fd = -1;
 static atomic_bool reopen_hangs;
 static atomic_uint reopens_hung;
+static struct file_sync *fails_before_reopen;
 /* What this thread has asked to sleep. Unlike a clock, that does not count stalls. */
 static _Thread_local uint64_t slept_us;
+static _Thread_local bool patient;
 
 int mock_sync_file_range(int fd, off_t off, off_t len, unsigned flags) __asm__("sync_file_range");
 int mock_open(const char *name, int flags, ...) __asm__("open");
@@ -44,7 +46,14 @@ int mock_open(const char *name, int flags, ...)
 	if (flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE)
 		mode = va_arg(args, mode_t);
 	va_end(args);
-	if (reopen_hangs && !strncmp(name, prefix, sizeof(prefix) - 1)) {
+	if (strncmp(name, prefix, sizeof(prefix) - 1) != 0)
+		return openat(AT_FDCWD, name, flags, mode);
+	if (fails_before_reopen) {
+		pthread_mutex_lock(&fails_before_reopen->lock);
+		fails_before_reopen->error = -EIO;
+		pthread_mutex_unlock(&fails_before_reopen->lock);
+	}
+	if (reopen_hangs) {
 		reopens_hung++;
 		sleep(UNIT_HANG_S);
 	}
@@ -54,7 +63,7 @@ int mock_open(const char *name, int flags, ...)
 /* Makes the limit for open(2) a guard against hangs, except in the test of that limit. */
 int mock_usleep(useconds_t us)
 {
-	const uint64_t real_us = reopen_hangs ? us : (uint64_t)us * UNIT_HANG_MS * 1000 / PAUSE_US;
+	const uint64_t real_us = patient ? (uint64_t)us * UNIT_HANG_MS * 1000 / PAUSE_US : us;
 	const struct timespec time = { (time_t)(real_us / 1000000),
 				       (long)(real_us % 1000000 * 1000) };
 
@@ -72,6 +81,14 @@ static struct backend *old_new(void)
 	CU_ASSERT_EQUAL_FATAL(backend_open(&options, &be, err, sizeof(err)), 0);
 	backend_unuse(be);
 	return be;
+}
+
+static void save_unfinished(struct backend *be, struct backend_handover *h)
+{
+	patient = true;
+	backend_save(be, false, h);
+	patient = false;
+	CU_ASSERT_FATAL(h->observer >= 0);
 }
 
 /* Its own descriptor gets the errors, and each further one would lengthen the hosts' pause. */
@@ -94,9 +111,8 @@ static int flush_after_late_error(bool replace_file)
 	struct backend_handover h;
 	int r;
 
-	backend_save(be, false, &h);
+	save_unfinished(be, &h);
 	backend_close(be);
-	CU_ASSERT_FATAL(h.observer >= 0);
 	failing_fd = h.observer;
 	if (replace_file)
 		CU_ASSERT_FATAL(!unlink(path));
@@ -120,6 +136,20 @@ static void test_other_file_gets_no_error(void)
 	CU_ASSERT_EQUAL(flush_after_late_error(true), 0);
 }
 
+/* The kernel does not report such an error to the observer. */
+static void test_error_just_before_open_is_saved(void)
+{
+	struct backend *be = old_new();
+	struct backend_handover h;
+
+	fails_before_reopen = &((struct file *)be->priv)->sync;
+	save_unfinished(be, &h);
+	fails_before_reopen = NULL;
+	CU_ASSERT_EQUAL(h.error, EIO);
+	close(h.observer);
+	backend_close(be);
+}
+
 /* This must be the last test, because the process opens no observer afterwards. */
 static void test_hung_open_pauses_hosts_once(void)
 {
@@ -140,9 +170,8 @@ static void test_hung_open_pauses_hosts_once(void)
 int main(void)
 {
 	static const struct unit_test tests[] = {
-		UNIT(test_idle_file_gives_none),
-		UNIT(test_same_file_gets_error),
-		UNIT(test_other_file_gets_no_error),
+		UNIT(test_idle_file_gives_none),	UNIT(test_same_file_gets_error),
+		UNIT(test_other_file_gets_no_error),	UNIT(test_error_just_before_open_is_saved),
 		UNIT(test_hung_open_pauses_hosts_once),
 	};
 	int r;
