@@ -183,6 +183,7 @@ Further members are:
 *initiators*, *deployment* ("server", "gateways" or "two-servers"), *discovery* and *logins*, each with
 *targets*, *portals*, *auth* and *sessions_per_path*. *discovery* and *auth* have the users and secrets
 of CHAP. If the host has the key *script_networks*, so does the result; *portals* still has all portals.
+*logins* leaves out temporary LUNs. If the host has no other LUN, *temporary_target* names the target of one.
 
 ## support
 

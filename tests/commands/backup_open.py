@@ -107,6 +107,13 @@ class OpenTest(BackupTest):
 
 
 class Use(OpenTest):
+    def test_host_without_another_lun_gets_no_script(self):
+        self.text("host", "add", "recovery", f"initiators={IQN}:recovery")
+        target = self.json("backup", "open", "job", "disk", "recovery")["target"]
+        error = self.refused(1, "refused", "host", "script", "recovery")
+        self.assertIn(f"recovery has only a temporary LUN, which scripts leave out: its target is {target}", error)
+        self.assertNotIn("initiator allow", error)
+
     def test_from_open_to_close(self):
         configuration, stored, script = self.config.read_text(), self.stored(), self.request(cmd="host logins", host="b")
         self.text("backup", "open", "--dry-run", "job", "disk", "b")
