@@ -3,6 +3,7 @@
 import contextlib
 import os
 import shutil
+import subprocess
 import time
 import urllib.request
 
@@ -114,6 +115,12 @@ class Retention(VolumeTest):
             self.assertFalse(warns("add", TARGET, kind, f"path={self.mount(kind, 320)}/a.img", "size=1M"))
             self.assertEqual(warns("set", kind, "snapshots.every=1h"), kind == "tmpfs")
         self.assertTrue(warns("set", "--dry-run", "xfs", f"snapshots.dir={self.dir}/tmpfs/new"))
+        for name, new in ("xfs", "tmpfs"), ("tmpfs", "xfs"):
+            plan = self.text("storage", "replace", "--dry-run", f"{name}={self.dir}/{new}/missing/b.img")
+            self.assertEqual(f"each scheduled snapshot of {name} will be a full copy" in plan, new == "tmpfs", plan)
+            self.text("lun", "offline", name)
+            subprocess.run(["cp", "-a", self.dir / name / "a.img", self.dir / new / "b.img"], check=True)
+            self.assertEqual(warns("set", name, f"path={self.dir}/{new}/b.img"), new == "tmpfs")
 
     def test_waiting_write(self):
         """All snapshots share the blocks, so writes have to wait for the last of them."""

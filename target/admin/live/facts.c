@@ -77,10 +77,14 @@ static unsigned check_questions(const struct config_lun *l, const struct config_
 	return PROBE_CHECK | (resized ? PROBE_RESIZED : 0);
 }
 
-static bool schedule_differs(const struct config_snapshots *a, const struct config_snapshots *b)
+/* Whether the scheduled snapshots can need another amount of space. */
+static bool schedule_differs(const struct config_lun *was, const struct config_lun *l)
 {
+	const struct config_snapshots *a = &was->snapshots, *b = &l->snapshots;
+
 	return a->every != b->every || a->keep != b->keep || !a->create != !b->create ||
-	       strcmp(a->dir ?: "", b->dir ?: "") != 0;
+	       strcmp(a->dir ?: "", b->dir ?: "") != 0 ||
+	       config_backing_id(was) != config_backing_id(l);
 }
 
 static bool needs_snapshots(const struct config *c, const struct config_lun *l)
@@ -125,7 +129,7 @@ static unsigned lun_next(struct impact_lun *f, const struct config *next,
 		questions |= PROBE_FILE;
 	if (was && !was->online && l->online)
 		questions |= PROBE_ONLINE;
-	if (l->snapshots.every && (!was || schedule_differs(&was->snapshots, &l->snapshots)))
+	if (l->snapshots.every && (!was || schedule_differs(was, l)))
 		questions |= PROBE_SCHEDULE;
 	return questions;
 }

@@ -159,10 +159,25 @@ static void check_reservations(struct recover *r, json_t *lun)
 		      json_get_text(lun, "name"));
 }
 
+/* Tests the mount point, because the new directory may not exist yet. */
+static bool gets_full_copies(const json_t *lun, const struct config_lun *l)
+{
+	struct config_lun moved = *l;
+
+	moved.path = (char *)json_get_text(lun, json_object_get(lun, "mount") ? "mount" : "path");
+	return look_snapshots_are_copies(&moved);
+}
+
 static void plan_snapshots(struct recover *r, json_t *lun, const struct config_lun *l)
 {
+	/* A snapshots.dir is not tested, because it may be on the drive that hangs. */
 	if (l->snapshots.dir)
 		json_object_set_new(lun, "snapshots_dir", recover_map(r, l->snapshots.dir));
+	else if (l->snapshots.every && gets_full_copies(lun, l))
+		recover_note(r,
+			     "each scheduled snapshot of %s will be a full copy, because its new "
+			     "storage has no reflinks: keep=%u needs room for %u times its data",
+			     l->name, l->snapshots.keep, l->snapshots.keep);
 	/* They would go on to back up the old volume. */
 	if (l->snapshots.create && !member_is(lun, "path", l->path))
 		recover_note(r,
