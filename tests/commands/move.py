@@ -15,9 +15,8 @@ from backup_fixture import M, run
 from command import HANG_S, PROGRAMS, main, soon
 from failing_disk import EVERYTHING, FailingDisk, evict, extents
 from hung_flush import stored_record
-from injector import HOLD, MODES, Injector, sweep
-from recover_fixture import NUMBERS
-from replace_fixture import ReplaceTest, SmallDrives
+from injector import HOLD, MODES, Injector
+from replace_fixture import EachFault, ReplaceTest, SmallDrives
 
 K = 1024
 CONSENT = "--accept-data-loss"
@@ -757,36 +756,22 @@ class ToDevice(MoveTest):
             self.assertEqual(os.pread(file.fileno(), 1, M - 1), b"x")
 
 
-class Faults(MoveTest):
-    def try_fault(self, victim, mode, nth):
-        """Each round moves the disk of the last one. It has lost its end, which the backup fills."""
-        self.text("lun", "offline", "--force", "disk")
-        os.truncate(self.stored("disk"), 512 * K)
-        arguments = f"disk={self.root}/{mode}{nth}/disk.img", "--hosts-restarted", CONSENT
-        arguments += "--plan", self.plan(*arguments)["id"]
-        self.injector.arm(MODES[mode], nth)
-        done = self.attempt(*arguments)
-        self.injector.disarm()
-        hit = self.injector.hit()
-        with self.subTest(case=f"{mode} {nth}", call=hit, err=done.err):
-            if nth % 2:
-                self.daemon.kill()
-                self.start_daemon()
-            self.assertIn(self.values(), ([None, 2, 2], [2, 2, 2]))
-            repeat = self.attempt(*arguments)
-            self.assertEqual(repeat.status, 0, repeat.err)
-            self.assertEqual((self.values(), self.same_wwids()), ([2, 2, 2], list(NUMBERS)))
-            self.assert_bytes("disk", (b"\2" * 512).ljust(M - 4 * K, b"\0") + b"\1" * 4 * K)
-        return bool(hit)
+class Faults(EachFault, MoveTest):
+    MEANWHILE = [None, 2, 2], [2, 2, 2]
 
     def fill(self, session, value):
         super().fill(session, value)
         self.does(session, "disk", "fill", (M - 4 * K) // 512, 4 * K, value)
 
-    def test_a_repeat_completes_it(self):
-        self.injector = Injector(self.dir / "faults")
-        self.environment = self.injector.environment
-        sweep("storage replace", ["command"], self.try_fault)
+    def damage(self, new):
+        """Each round moves the disk of the last one. It has lost its end, which the backup fills."""
+        self.text("lun", "offline", "--force", "disk")
+        os.truncate(self.stored("disk"), 512 * K)
+        return f"disk={new}/disk.img", "--hosts-restarted", CONSENT
+
+    def assert_complete(self):
+        self.assertEqual(self.values(), [2, 2, 2])
+        self.assert_bytes("disk", (b"\2" * 512).ljust(M - 4 * K, b"\0") + b"\1" * 4 * K)
 
 
 main()

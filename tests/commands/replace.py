@@ -15,9 +15,8 @@ from unittest import mock
 import nexus
 from backup_fixture import run
 from command import GatewayTest, main, soon
-from injector import MODES, Injector, sweep
 from recover_fixture import NUMBERS, RecoverTest
-from replace_fixture import ReplaceTest, SmallDrives
+from replace_fixture import EachFault, ReplaceTest, SmallDrives
 
 FS_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587d, 2
 
@@ -290,31 +289,17 @@ class ChosenTime(RecoverTest):
         self.text("backup", "run", "job")
 
 
-class Faults(ReplaceTest):
-    def try_fault(self, victim, mode, nth):
+class Faults(EachFault, ReplaceTest):
+    MEANWHILE = [None, 2, None], [None, 2, 1], [1, 2, 1], [1, 2, None]
+
+    def damage(self, new):
         """Each round loses the files of the last one."""
         lost = [self.luns()[name]["backing_store"] for name in ("disk", "quorum")]
         self.restart_without(*lost)
-        arguments = f"{os.path.dirname(lost[0])}={self.root}/{mode}{nth}", "second=skip", "--hosts-restarted"
-        arguments += "--plan", self.plan(*arguments)["id"]
-        self.injector.arm(MODES[mode], nth)
-        done = self.attempt(*arguments)
-        self.injector.disarm()
-        hit = self.injector.hit()
-        with self.subTest(case=f"{mode} {nth}", call=hit, err=done.err):
-            if nth % 2:
-                self.daemon.kill()
-                self.start_daemon()
-            self.assertIn(self.values(), ([None, 2, None], [None, 2, 1], [1, 2, 1], [1, 2, None]))
-            repeat = self.attempt(*arguments)
-            self.assertEqual(repeat.status, 0, repeat.err)
-            self.assertEqual((self.values(), self.same_wwids()), ([1, 2, 1], list(NUMBERS)))
-        return bool(hit)
+        return f"{os.path.dirname(lost[0])}={new}", "second=skip", "--hosts-restarted"
 
-    def test_a_repeat_completes_it(self):
-        self.injector = Injector(self.dir / "faults")
-        self.environment = self.injector.environment
-        sweep("storage replace", ["command"], self.try_fault)
+    def assert_complete(self):
+        self.assertEqual(self.values(), [1, 2, 1])
 
 
 main()

@@ -4,6 +4,7 @@ import pathlib
 
 import loop
 from backup_fixture import run
+from injector import MODES, Injector, sweep
 from recover_fixture import NUMBERS, RecoverTest
 from storage_fixture import Drives
 
@@ -37,6 +38,36 @@ class ReplaceTest(RecoverTest):
     def assert_protected(self):
         self.text("snapshot", "create", "disk", "second", "afterwards")
         self.assert_series_continues()
+
+
+class EachFault:
+    """A repeat completes a replacement after a fault at each of its system calls.
+
+    The test class has damage(new_directory), which returns the command's arguments, and assert_complete(). MEANWHILE lists the values that
+    hosts may read before the repeat."""
+
+    def try_fault(self, victim, mode, nth):
+        arguments = self.damage(self.root / f"{mode}{nth}")
+        arguments += "--plan", self.plan(*arguments)["id"]
+        self.injector.arm(MODES[mode], nth)
+        done = self.attempt(*arguments)
+        self.injector.disarm()
+        hit = self.injector.hit()
+        with self.subTest(case=f"{mode} {nth}", call=hit, err=done.err):
+            if nth % 2:
+                self.daemon.kill()
+                self.start_daemon()
+            self.assertIn(self.values(), self.MEANWHILE)
+            repeat = self.attempt(*arguments)
+            self.assertEqual(repeat.status, 0, repeat.err)
+            self.assertEqual(self.same_wwids(), list(NUMBERS))
+            self.assert_complete()
+        return bool(hit)
+
+    def test_a_repeat_completes_it(self):
+        self.injector = Injector(self.dir / "faults")
+        self.environment = self.injector.environment
+        sweep("storage replace", ["command"], self.try_fault)
 
 
 class SmallDrives(Drives):
