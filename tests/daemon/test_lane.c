@@ -555,12 +555,14 @@ static void test_pages(void)
 
 /*
  * Sessions that repeat the tag of a read that hangs, until the daemon stops reading. Each Reject
- * that it cannot send keeps a page, and these must not come from the reserve for logins.
+ * that it cannot send keeps memory, which logins, pings and the Rejects of others must not lack.
  */
 static void test_rejects(void)
 {
 	enum { SESSIONS = 16, COMMANDS = 2000 };
 	static struct bhs_scsi_cmd burst[COMMANDS];
+	struct pdu p = { .h = { .opcode = OP_SNACK, .flags = PDU_FINAL } };
+	struct wire *other;
 
 	start(small);
 	daemon_touch("hang");
@@ -577,6 +579,16 @@ static void test_rejects(void)
 			daemon_sync();
 	}
 	witness_rounds(witness_open(), "initiators that do not read their Rejects", 500);
+	/* Linux ends its session at a Reject without the header. */
+	other = wire_open(&(struct login_opts){ .isid = 1 }, 0);
+	wire_send(other, &p, NULL, 0);
+	CU_ASSERT(wire_expect(other, OP_REJECT, &p, WIRE_MS) && p.len == BHS_LEN);
+	p = (struct pdu){ .nop_out = { .opcode = OP_NOP_OUT | PDU_IMMEDIATE,
+				       .flags = PDU_FINAL,
+				       .ttt = be32_of(ISCSI_TAG_NONE),
+				       .cmdsn = be32_of(other->cmdsn) } };
+	wire_send(other, &p, block, BLOCK);
+	CU_ASSERT(wire_expect(other, OP_NOP_IN, &p, WIRE_MS) && p.len == BLOCK);
 	daemon_remove("hang");
 	daemon_stop();
 }

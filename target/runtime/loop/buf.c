@@ -31,7 +31,15 @@ static _Atomic uint64_t share = 32 << 20; /* bytes of free buffers that a reacto
  * pages are limited by their region. A reactor returns its free ones every HUGE_KEEP_MS, so they
  * go where the load is.
  */
-enum buf_account { ACCOUNT_ALL, ACCOUNT_NEED, ACCOUNT_LANE, ACCOUNT_ASIDE, ACCOUNT_HUGE, ACCOUNTS };
+enum buf_account {
+	ACCOUNT_ALL,
+	ACCOUNT_NEED,
+	ACCOUNT_LANE,
+	ACCOUNT_ASIDE,
+	ACCOUNT_HUGE,
+	ACCOUNT_TINY,
+	ACCOUNTS
+};
 static uint64_t used[ACCOUNTS]; /* bytes; atomic */
 static __thread struct {
 	struct buf *free;
@@ -144,7 +152,7 @@ static struct buf *buf_make(enum buf_account a, uint32_t bytes)
 
 	if (b) {
 		*b = (struct buf){ .size = bytes, .account = (uint8_t)a };
-		b->data = aligned_alloc(BUF_MIN, b->size);
+		b->data = a == ACCOUNT_TINY ? malloc(bytes) : aligned_alloc(BUF_MIN, bytes);
 	}
 	if (!b || !b->data) {
 		free(b);
@@ -219,6 +227,12 @@ struct buf *buf_aside(uint32_t n)
 	uint32_t bytes = (uint32_t)BUF_MIN << c;
 
 	return c < CLASSES && charge(ACCOUNT_ASIDE, bytes) ? buf_make(ACCOUNT_ASIDE, bytes) : NULL;
+}
+
+struct buf *buf_tiny(uint32_t n)
+{
+	__atomic_add_fetch(&used[ACCOUNT_TINY], n, __ATOMIC_RELAXED);
+	return buf_make(ACCOUNT_TINY, n);
 }
 
 void buf_put(struct buf *b)

@@ -39,6 +39,11 @@ struct buf *buf_need(uint32_t n);
  */
 struct buf *buf_aside(uint32_t n);
 /*
+ * Returns exactly n unaligned bytes (a few dozen) outside all budgets, or NULL without memory. The
+ * caller limits their number.
+ */
+struct buf *buf_tiny(uint32_t n);
+/*
  * From now on, buffers come from huge pages (huge_buf.h) while there are any: another reserve of a
  * sixteenth of the budget, and under load of up to a quarter. May block, so not on a reactor.
  */

@@ -239,9 +239,8 @@ void reply_reject(struct conn *c, const uint8_t *hdr, enum iscsi_reject reason)
 {
 	struct txd *d = conn_tx(c, SN_TAKE);
 	struct bhs_reject *h = (struct bhs_reject *)d->bhs;
-	bool stranger = c->session && c->session->discovery;
-	/* One read can cause thousands of Rejects, which must leave the logins' reserve alone. */
-	struct buf *b = (stranger ? NULL : buf_get(BHS_LEN)) ?: buf_aside(BHS_LEN);
+	/* One read can cause thousands of Rejects, so only TX_HIGH limits them, as it does d. */
+	struct buf *b = buf_tiny(BHS_LEN);
 
 	h->opcode = OP_REJECT;
 	h->flags = PDU_FINAL;
