@@ -203,7 +203,10 @@ class Cluster:
         return next(iter(self.parameters("Filesystem")), {})
 
     def disk(self) -> str:
-        return self.replica.backing_disk() if self.replica else self.volume().get("device", "")
+        """It is empty if it is unknown."""
+        if not self.replica:
+            return self.volume().get("device", "")
+        return self.replica.backing_disk() if self.replica.is_supported else ""
 
     def only_current_copy(self) -> str | None:
         """The server that the constraint of DRBD's fence-peer handler allows to be primary."""

@@ -17,6 +17,7 @@ from collections.abc import Callable
 
 import operations
 import recovery
+import replica
 import standby
 import status
 import system
@@ -81,6 +82,8 @@ def main(holdfast: str, options: Options) -> None:
         cluster, plan = Cluster(socket, options["version"][0]), Plan()
         if not cluster.is_managed and verb not in ("grow", "repair", "take-over"):
             raise Refused("Pacemaker does not manage the service now (expected no maintenance-mode: see crm_mon -1)")
+        if verb not in ("maintenance", "update") and cluster.replica and not cluster.replica.is_supported:
+            raise Refused(f"{cluster.module_fault}\n{replica.MODULE_ADVICE}")
         COMMANDS[verb](cluster, plan, *arguments)
         detach()
         plan.execute(options)

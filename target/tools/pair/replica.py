@@ -51,7 +51,9 @@ class Metadata:
 class Replica:
     def __init__(self, resource: str) -> None:
         self.resource = resource
-        self.minor = self.drbdadm("sh-minor")
+        # With DRBD 9, drbdadm rejects the configuration of 8.4. The monitor and `pair status` must still run, to report that.
+        self.is_supported = not is_unsupported(loaded_module())
+        self.minor = self.drbdadm("sh-minor") if self.is_supported else ""
 
     def drbdadm(self, *words: str) -> str:
         return drbdadm(*words, self.resource, timeout=600)
@@ -109,7 +111,7 @@ def drbdadm(*words: str, timeout: int) -> str:
     except Failure as failure:
         # It reads the configuration in the syntax of the module's version.
         if "Parse error" in str(failure) and (fault := module_fault()):
-            raise Failure(f"{fault}\n{MODULE_ADVICE}") from None
+            raise Failure(f"{fault}: {MODULE_ADVICE}") from None
         raise
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import dataclasses
 import typing
 
-import replica
 import standby
 from cluster import LEAD_CONFIRMED, Cluster
 from plan import printable, size_text
@@ -42,7 +41,7 @@ def service_problems(cluster: Cluster) -> Problems:
         else:
             advice = f"Start {cluster.peer}, or power {cluster.peer} off and let this server run alone; {TAKE_OVER}"
         yield Problem("pair_stopped", "", "neither server is active", advice, "holdfast pair repair" if online else None, "critical")
-    elif replica.is_unsupported(replica.loaded_module()):
+    elif cluster.replica and not cluster.replica.is_supported:
         return  # the state of the replica is unknown, and member_problems() says why
     elif cluster.replica and not cluster.replica.state().in_sync and cluster.state(cluster.other(cluster.active)) == "standby":
         yield Problem("pair_replica", "", "the replica is not in sync, so there is no failover",
