@@ -168,6 +168,7 @@ class Standby(PairTest):
     def test_both_names_of_a_cluster_property(self):
         no_device = ("cib", 'value="a"', 'value="b"')
         for properties, more, text in [({"fencing-enabled": "false"}, [], "fencing is off (fencing-enabled=false)"),
+                                       ({"fencing-enabled": "Off"}, [], "fencing is off"),
                                        ({"fencing-watchdog-timeout": "20s"}, [no_device], "ready"),
                                        ({"stonith-watchdog-timeout": "20s"}, [no_device], "ready"),
                                        ({"fencing-watchdog-timeout": "0", "stonith-watchdog-timeout": "20s"}, [no_device], "no working")]:
@@ -189,6 +190,13 @@ class Standby(PairTest):
         self.stand_in("drbdadm", "echo 'drbd.d/holdfast.res:19: Parse error' >&2; exit 10")
         done = self.b.holdfast("status", "--check", HOLDFAST_PROC_DRBD="/run/drbd")
         self.assertIn("cannot take over from a: DRBD 9.2.8 is loaded", done.out)
+
+    def test_an_unknown_or_unused_module_is_no_fault(self):
+        replica = primitive("r0", "ocf:linbit:drbd", drbd_resource="r0")
+        for modinfo, changes in ("exit 1", []), ("echo 9.2.8", [("cib", replica, "")]):
+            self.stand_in("modinfo", modinfo)
+            self.change(changes)
+            self.assertEqual(self.b.holdfast("status", "--check").out, "HOLDFAST OK: standby, ready to take over from a\n")
 
     def test_faults(self):
         for changes, status, text in FAULTS[::STRIDE]:
