@@ -122,10 +122,10 @@ class Sessions(ClusterTest):
         self.await_rounds()
         self.assertEqual([name for name, lun in self.owner.luns().items() if not lun["served"]], ["disk"])
 
-    def reserve_for(self, *sessions: int, lun: int = 0) -> None:
+    def reserve_for(self, *sessions: int, lun: int = 0, kind: int = 5) -> None:
         for session in sessions:
             soon(lambda s=session: self.initiators.tell("register", s, lun, 1) == "status 00")
-        self.assertEqual(self.initiators.tell("reserve", sessions[0], lun, 1, 5), "status 00")
+        self.assertEqual(self.initiators.tell("reserve", sessions[0], lun, 1, kind), "status 00")
 
     def shorten_the_wait_for_stranded_hosts(self) -> None:
         self.owner.text("config", "set", "limits.nop_interval=1", "limits.nop_timeout=3600")
@@ -139,14 +139,41 @@ class Sessions(ClusterTest):
         self.await_hosts(2, 2)
         self.initiators.tell("drop", a[0])
         self.await_hosts(1, 2)
-        for _ in range(15):  # 13.5 of 11 s
-            self.tick()
-        self.assertEqual(self.owners(), {"gw1"})
+        self.check_stays_for_a_while()
         self.initiators.tell("drop", b[0])
         soon(lambda: self.owners() == {"gw2"})
         for session in a[1], b[1]:
             soon(lambda s=session: self.initiators.tell("write_at", s, 0, 0, 512) == "status 00")
         soon(lambda: ("incident", "gw1 lost all sessions of a running host.") in self.moves(self.owner))
+
+    def check_stays_for_a_while(self) -> None:
+        for _ in range(15):  # 13.5 of 11 s
+            self.tick()
+        self.assertEqual(self.owners(), {"gw1"})
+
+    def test_a_reserved_lun_waits_for_a_key_at_the_next_owner(self) -> None:
+        """After a move the host's writes would fail. Until then they only wait for its path."""
+        self.shorten_the_wait_for_stranded_hosts()
+        lost, left = self.login("a", self.owner, self.standby)
+        self.reserve_for(lost)
+        self.await_hosts(1, 1)
+        self.initiators.tell("drop", lost)
+        self.await_hosts(0, 1)
+        self.check_stays_for_a_while()
+        soon(lambda: self.initiators.tell("register", left, 0, 1) == "status 00")
+        self.pass_time_until(lambda: self.owners() == {"gw2"})
+        soon(lambda: self.initiators.tell("write_at", left, 0, 0, 512) == "status 00")
+
+    def test_an_exclusive_reservation_stays_with_the_path_of_its_holder(self) -> None:
+        self.shorten_the_wait_for_stranded_hosts()
+        sessions = self.login("a", self.owner, self.standby)
+        self.reserve_for(*sessions, kind=1)
+        self.await_hosts(1, 1)
+        self.initiators.tell("drop", sessions[0])
+        self.await_hosts(0, 1)
+        self.check_stays_for_a_while()
+        back, = self.login("a", self.owner)
+        soon(lambda: self.initiators.tell("write_at", back, 0, 0, 512) == "status 00")
 
     def test_a_reserved_lun_follows_a_host_that_has_reset_itself(self) -> None:
         self.shorten_the_wait_for_stranded_hosts()

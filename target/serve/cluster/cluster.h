@@ -212,8 +212,8 @@ void share_opened(struct share *s, bool open);
 void share_image_opened(struct share *s, const char *id);
 /* Reports the size of the disk in bytes. */
 void share_size(struct share *s, uint64_t size);
-/* Reports whether the LUN has, or may have, a reservation of any kind. Takes no lock. */
-void share_reserved(struct share *s, bool reserved);
+/* Reports the LUN's reservations, after each change. Takes no lock. */
+void share_reserved(struct share *s, const struct lu_value *v);
 /* Sets the UUID by which hosts know the disk, before the LUN is served for the first time. */
 void share_rename(struct share *s, const uint8_t uuid[16]);
 /* The saved state has a later epoch than ours: ownership is taken again, with a higher one. */

@@ -70,9 +70,13 @@ static void group_run(struct share *first, const struct announced *a)
 	}
 }
 
-/* first may have no group. With the lock. */
+/*
+ * A gateway at which the reservation admits no path is unfit: there each write would fail, whereas
+ * a host without a path only waits. first may have no group. With the lock.
+ */
 static void move_for_hosts(struct share *first, const struct announced *a)
 {
+	const struct rules *r = &cluster_state.rules;
 	const struct gateway *to;
 
 	for (struct group_member *m = &first->member; m; m = m->next) {
@@ -83,8 +87,10 @@ static void move_for_hosts(struct share *first, const struct announced *a)
 		m->in_reserved_use =
 			!s->no_host_here && !__atomic_load_n(&s->unreserved, __ATOMIC_RELAXED);
 		m->unfit = unfit_for(s, a, TAKEOVER_DOUBTFUL);
+		for (unsigned i = 0; i < r->n; i++)
+			m->unfit |= (uint32_t)!share_admits_path_at(s, &r->peers[i].g) << i;
 	}
-	to = group_move_for_hosts(&cluster_state.rules, &first->member);
+	to = group_move_for_hosts(r, &first->member);
 	for (struct group_member *m = &first->member; to && m; m = m->next)
 		seat_offer(share_of(m), to->id, OFFER_ALL_HOSTS);
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "pr/state.h"
 #include "target/serve/cluster/cluster_state.h"
 #include "target/serve/cluster/message.h"
 #include "target/serve/cluster/protocol/lun_fingerprint.h"
@@ -385,9 +386,33 @@ void share_size(struct share *s, uint64_t size)
 	pthread_mutex_unlock(&cluster_state.lock);
 }
 
-void share_reserved(struct share *s, bool reserved)
+void share_reserved(struct share *s, const struct lu_value *v)
 {
-	__atomic_store_n(&s->unreserved, !reserved, __ATOMIC_RELAXED);
+	const struct pr_state *pr = v->pr;
+	uint64_t admitted[GROUP_BITS / 64] = { 0 };
+
+	for (unsigned i = 0; i < pr->nregs; i++) {
+		const unsigned bit = pr->regs[i].tpgt % GROUP_BITS;
+
+		if (i == pr->holder || pr_type_registrants(pr->type))
+			admitted[bit / 64] |= UINT64_C(1) << bit % 64;
+	}
+	for (unsigned i = 0; i < GROUP_BITS / 64; i++)
+		__atomic_store_n(&s->locked_out[i], pr->type == PR_NONE ? 0 : ~admitted[i],
+				 __ATOMIC_RELAXED);
+	__atomic_store_n(&s->unreserved, !v->not_ready && !v->reserved6 && pr->type == PR_NONE,
+			 __ATOMIC_RELAXED);
+}
+
+bool share_admits_path_at(const struct share *s, const struct gateway *g)
+{
+	for (unsigned i = 0; i < g->ngroups; i++) {
+		const unsigned bit = g->groups[i] % GROUP_BITS;
+
+		if (!(__atomic_load_n(&s->locked_out[bit / 64], __ATOMIC_RELAXED) >> bit % 64 & 1))
+			return true;
+	}
+	return false;
 }
 
 bool share_owner(const struct share *s, struct seat *out)

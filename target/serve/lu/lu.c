@@ -437,7 +437,7 @@ static void publish_done(struct lu *lu)
 	lu->value = lu->next;
 	lu->next = NULL;
 	if (lu->share)
-		share_reserved(lu->share, v->not_ready || v->reserved6 || v->pr->type != PR_NONE);
+		share_reserved(lu->share, v);
 	if (!cds_list_empty(&lu->away))
 		lu->proxy->resume(lu);
 	if (!lu->fx.flush) {
