@@ -146,10 +146,11 @@ class Sessions(ClusterTest):
             soon(lambda s=session: self.initiators.tell("write_at", s, 0, 0, 512) == "status 00")
         soon(lambda: ("incident", "gw1 lost all sessions of a running host.") in self.moves(self.owner))
 
-    def check_stays_for_a_while(self) -> None:
-        for _ in range(15):  # 13.5 of 11 s
+    def check_stays_for_a_while(self, owner: str = "gw1", ticks: int = 15) -> None:
+        """15 ticks are 13.5 s, and a host is stranded after 11 s."""
+        for _ in range(ticks):
             self.tick()
-        self.assertEqual(self.owners(), {"gw1"})
+        self.assertEqual(self.owners(), {owner})
 
     def test_a_reserved_lun_waits_for_a_key_at_the_next_owner(self) -> None:
         """After a move the host's writes would fail. Until then they only wait for its path."""
@@ -188,6 +189,8 @@ class Sessions(ClusterTest):
             self.tick()
         self.assertEqual(self.owners(), {"gw1"})
         self.login("a", self.standby)
+        self.await_hosts(0, 1)
+        self.check_stays_for_a_while(ticks=8)  # a host that boots logs in at one gateway after the other
         self.pass_time_until(lambda: self.owners() == {"gw2"})
 
     def test_hosts_of_an_unreserved_member_do_not_keep_a_group(self) -> None:
@@ -200,10 +203,13 @@ class Sessions(ClusterTest):
         self.pass_time_until(lambda: self.owners() in ({"gw1"}, {"gw2"}))
         owner, standby = self.owner_of("disk"), self.standby_of("disk")
         sessions = self.login("a", owner, standby)
-        self.login("b", owner, standby)
+        others = self.login("b", owner, standby)
         self.reserve_for(*sessions)
+        self.reserve_for(*others, lun=1)
         self.await_hosts(2, 2)
         self.initiators.tell("drop", sessions[0])
+        self.check_stays_for_a_while(owner.name)
+        self.assertEqual(self.initiators.tell("clear", others[0], 1, 1), "status 00")
         self.pass_time_until(lambda: self.owners() == {standby.name})
 
     def test_an_idle_visitor_moves_nothing(self) -> None:

@@ -57,8 +57,12 @@ keyring 2 "${aes256k:0:30}"
 ok "a part of such a key is damaged" unreadable 'keyring damaged'
 keyring 2 "AQ${aes256k:2}"
 ok "as is a key of that length and the type aes" unreadable 'keyring damaged'
+echo "${aes256k}" > "${C}/2.conf.keyfile"
+ok "the type is named for a keyfile, too" unreadable 'type aes256k (expected librados'
+rm "${C}"/2.conf.{unreadable,keyfile}
+keyring 2 "${aes256k}"
+ok "a librados that reads the type is not blamed for a wrong key" unreadable 'or the wrong one'
 keyring 2 new
-rm "${C}/2.conf.unreadable"
 touch "${C}/2.conf.readonly"
 gateway_start 2
 ok "without the capabilities it takes no part" gateway_logs 2 'event=gateway_alone.*does not let this gateway write'

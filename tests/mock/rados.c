@@ -57,6 +57,8 @@ int mock_rados_conf_get(rados_t cluster, const char *name, char *value, size_t s
 	value[0] = '\0';
 	if (!strcmp(name, "keyring"))
 		snprintf(value, size, "%s.absent,%s.keyring", c->conf, c->conf);
+	if (!strcmp(name, "keyfile") && store_fault(cluster, "keyfile"))
+		snprintf(value, size, "%s.keyfile", c->conf);
 	return 0;
 }
 
@@ -84,7 +86,7 @@ int mock_rados_connect(rados_t cluster)
 	if (store_fault(c, "down"))
 		return -ETIMEDOUT;
 	if (store_fault(c, "unreadable"))
-		return -EIO;
+		return store_fault(c, "keyfile") ? -EINVAL : -EIO;
 	snprintf(fault, sizeof(fault), "unknown.%s", c->user);
 	if (store_fault(c, fault))
 		return -EACCES;
