@@ -42,7 +42,7 @@ check() {
 }
 is_refused() { check && [[ ${rc} != 0 ]] && grep -qF "$1" "${err}"; }
 is_accepted() { check && [[ ${rc} = 0 ]]; }
-guide() { tests/commands/manual.py commands "$1" "$2" > "${D}/block" && sh -e "${D}/block" > "${out}" 2> "${err}"; }
+guide() { tests/commands/manual.py commands "$1" "$2" > "${D}/block" && env -C "${D}" sh -e "${D}/block" > "${out}" 2> "${err}"; }
 health_has() { ceph health detail > "${out}" && grep -q "$1" "${out}"; }
 is_ready() { hf --json lun list && json '.luns[0].state == "ready"'; }
 
@@ -57,4 +57,8 @@ ok "it starts" start "${D}/a.yaml"
 ok "and opens the image" soon is_ready
 ok "a host writes and reads" timeout 120 qemu-io -f raw -c 'write -P 0x5a 1M 1M' -c flush -c 'read -P 0x5a 1M 1M' \
 	"iscsi://127.0.0.1:${ports[0]}/${IQN}:t/0"
+ok "the usual rotation" guide gateway-maintenance rotate
+ok "gives a key that this librados cannot read, as that guide warns" is_refused 'a key of the type aes256k'
+ok "the key is replaced again" guide ceph aes-key
+ok "the running gateway takes it" soon grep -q gateway_new_key "${D}/log"
 result
