@@ -144,6 +144,20 @@ on_server 'systemctl stop holdfast-drives
 	wait_for drives_checked
 	[ "$(volumes)" = own-data ]'
 
+say "a boot with a mistake in the configuration: the start after its repair frees the drives"
+on_server 'systemctl stop holdfast-drives
+	lvchange -ay vms/data
+	echo "colour: red" >>/etc/holdfast/holdfast.yaml
+	fails systemctl start holdfast
+	wait_for systemctl is-failed holdfast-drives
+	sed -i /colour/d /etc/holdfast/holdfast.yaml
+	systemctl start holdfast
+	fails systemctl is-failed holdfast-drives
+	wait_for serves 5
+	wait_for drives_checked
+	systemctl stop holdfast
+	udevadm settle'
+
 say "a volume that the server uses stays"
 on_server 'lvchange -ay vms/data
 	holdfast storage protect 3</dev/vms/data | grep "vms: .*cannot be deactivated"
