@@ -420,8 +420,7 @@ json_t *config_collect(const struct config_sample *s, const json_t *previous)
 	free(text);
 	if (admission_record_preempted(c->state_dir, json_object_get(copy, "preempted")))
 		carry(copy, previous, "preempted");
-	json_object_set_new(copy, "backup_owners",
-			    backup_history_owners(json_object_get(previous, "backup_owners")));
+	json_object_set_new(copy, "backup_owners", backup_history_owners(previous));
 	if (!json_object_get(copy, "backup_owners"))
 		carry(copy, previous, "backup_owners");
 	for (size_t i = 0; i < sizeof(carried) / sizeof(carried[0]); i++)

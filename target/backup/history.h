@@ -76,8 +76,8 @@ uint64_t backup_history_serial(const struct config_backup *b);
 /* The copies cannot be read, so the job counts as failed, and runs at once. */
 void backup_history_lost(const struct config_backup *b, const char *why);
 /*
- * Returns the next value of "backup_owners" (recovery/copy.h) as a new object: that of `previous`,
- * which may be NULL, with the present owners. NULL: there is none, or memory is out.
+ * Returns the next value of "backup_owners" (recovery/copy.h) as a new object: that of the copy
+ * `previous`, which may be NULL, with the present owners. NULL: there is none, or memory is out.
  */
 json_t *backup_history_owners(const json_t *previous);
 /* Forgets jobs and LUNs that are not configured any more. Returns {JOB: [LUN]}, a new reference. */

@@ -10,6 +10,7 @@ import shutil
 import socket
 import string
 import subprocess
+import time
 
 from backup_fixture import M, run
 from command import HANG_S, IQN, ISCSI_PORT, PROGRAMS, main, soon
@@ -202,20 +203,20 @@ class Backups(RecoverTest):
         self.text("lun", "online", "disk")
         self.assertEqual(self.values(), [1, 1, 2])
 
-    def test_the_name_of_a_disk_that_the_lost_server_deleted(self):
-        def add_and_back_up(name):
-            self.text("lun", "add", "kvm", name, f"path={name}.img", "size=1M")
-            self.text("backup", "set", "job", f"luns=disk,{name}")
-            return self.holdfast("backup", "run", "job")
+    def add_and_back_up(self, name):
+        self.text("lun", "add", "kvm", name, f"path={name}.img", "size=1M")
+        self.text("backup", "set", "job", f"luns=disk,{name}")
+        return self.holdfast("backup", "run", "job")
 
+    def test_the_name_of_a_disk_that_the_lost_server_deleted(self):
         for name in "first", "later":
-            self.assertEqual(add_and_back_up(name).status, 0)
+            self.assertEqual(self.add_and_back_up(name).status, 0)
             self.text("backup", "set", "job", "luns=disk")
             self.text("lun", "delete", "--force", name)
         self.await_copy(lambda copy: len(copy["luns"]) == len(NUMBERS))
         self.lose()
         self.recover(self.data, RESTARTED)
-        done = add_and_back_up("first")
+        done = self.add_and_back_up("first")
         self.assertEqual(done.status, 0, done)
         self.assertEqual([version["state"] for version in self.json("backup", "list", "job", "first")["versions"]], ["held", "ok"])
         self.assertNotIn("backup", self.text("problem", "list"))
@@ -227,7 +228,18 @@ class Backups(RecoverTest):
         self.assertEqual(sorted(map(bool, copy["backup_owners"].values())), [False, True])
         path.write_text(seal(copy | {"backup_owners": {owner: end and 1 for owner, end in copy["backup_owners"].items()}}))
         self.start_daemon()
-        self.assertIn("is not the disk whose versions", add_and_back_up("later").err)
+        self.assertIn("is not the disk whose versions", self.add_and_back_up("later").err)
+
+    def test_the_name_of_a_disk_that_is_newer_than_the_copy(self):
+        """Nobody has deleted that disk, so an empty one must not displace its versions."""
+        self.text("backup", "run", "job")
+        copy = json.loads(self.copies(self.to)[-1].read_text())
+        self.assertTrue(copy["backup_owners"])
+        soon(lambda: time.time() >= copy["time"] + 1)
+        self.assertEqual(self.add_and_back_up("newer").status, 0)
+        self.lose("data")
+        self.recover(self.to, RESTARTED, "--generation", str(copy["generation"]))
+        self.assertIn("is not the disk whose versions", self.add_and_back_up("newer").err)
 
     def test_a_disk_without_a_backup(self):
         self.lose("data")

@@ -39,8 +39,8 @@
  *	  preempted	  those that lost theirs to a PREEMPT, and have not registered since
  *	preempted	initiators that an earlier recovery still keeps out as preempted
  *	backup_owners	{OWNER: END} for each "owner" (backup/history.h) of this server and those
- *			that it was recovered from; missing if there is none. END is when the
- *			daemon first lacked it, in seconds since 1970; 0: it is in use
+ *			that it was recovered from; missing if there is none. END is the "time"
+ *			of the last copy in which it was in use; 0: it still is
  *	checksum	XXH3-64 of the other members as compact JSON with sorted keys, hexadecimal
  *
  * The checksum detects damage, not forgery: check names and paths from a copy before using them.
