@@ -4,7 +4,17 @@ from cluster_fixture import SECTIONS, ClusterTest, Gateway
 from command import IQN, ISCSI_PORT, main, soon
 
 
+class TwoPortals(Gateway):
+    """The portal groups are those of `init`, and the hosts use only the second one."""
+
+    def configuration(self) -> str:
+        unused = f'{{name: unused, listen: "127.0.1.{self.number}:{ISCSI_PORT}", group: {self.number}01}}'
+        return super().configuration().replace(f"group: {self.number}}}", f"group: {self.number}02}}, {unused}")
+
+
 class Sessions(ClusterTest):
+    GATEWAY = TwoPortals
+
     def setUp(self) -> None:
         super().setUp()
         self.initiators = self.hosts()
@@ -118,6 +128,9 @@ class Sessions(ClusterTest):
         self.await_hosts(2, 2)
         self.initiators.tell("drop", lost)
         self.await_hosts(1, 2)
+        self.check_only_disk_moves()
+
+    def check_only_disk_moves(self) -> None:
         self.pass_time_until(lambda: self.standby.luns()["disk"]["state"] == "ready")
         self.await_rounds()
         self.assertEqual([name for name, lun in self.owner.luns().items() if not lun["served"]], ["disk"])
@@ -175,6 +188,55 @@ class Sessions(ClusterTest):
         self.check_stays_for_a_while()
         back, = self.login("a", self.owner)
         soon(lambda: self.initiators.tell("write_at", back, 0, 0, 512) == "status 00")
+
+    def test_an_exclusive_reservation_follows_the_path_of_its_holder(self) -> None:
+        self.shorten_the_wait_for_stranded_hosts()
+        lost, left = self.login("a", self.owner, self.standby)
+        self.reserve_for(left, kind=3)
+        self.check_follows(lost, left)
+
+    def test_an_all_registrants_reservation_follows_any_key(self) -> None:
+        self.shorten_the_wait_for_stranded_hosts()
+        sessions = self.login("a", self.owner, self.standby)
+        self.reserve_for(*sessions, kind=7)
+        self.check_follows(*sessions)
+
+    def test_a_key_without_a_reservation_keeps_no_lun(self) -> None:
+        self.shorten_the_wait_for_stranded_hosts()
+        lost, left = self.login("a", self.owner, self.standby)
+        soon(lambda: self.initiators.tell("register", lost, 0, 1) == "status 00")
+        self.check_follows(lost, left)
+
+    def check_follows(self, lost: int, left: int) -> None:
+        self.await_hosts(1, 1)
+        self.initiators.tell("drop", lost)
+        self.pass_time_until(lambda: self.owners() == {"gw2"})
+        soon(lambda: self.initiators.tell("write_at", left, 0, 0, 512) == "status 00")
+
+    def test_a_member_without_a_key_at_the_next_owner_keeps_its_group(self) -> None:
+        self.shorten_the_wait_for_stranded_hosts()
+        lost, = self.login("a", self.owner)
+        self.await_hosts(1, 0)
+        for name in "a1", "a2", "b1", "b2":
+            self.add_lun(self.owner, name, f"snapshots.group={name[0]}", "snapshots.every=52w")
+        soon(lambda: [lun["state"] for lun in self.owner.luns().values()] == ["ready"] * 5)
+        self.login("a", self.standby)
+        for lun in 1, 4:
+            self.reserve_for(lost, lun=lun)
+        self.await_hosts(1, 1)
+        self.initiators.tell("drop", lost)
+        self.check_only_disk_moves()
+
+    def test_no_lun_follows_to_a_gateway_that_fails_its_takeover_check(self) -> None:
+        self.shorten_the_wait_for_stranded_hosts()
+        self.standby.fault("weak").touch()
+        self.owner.text("lun", "set", "disk", "iops=5000")  # starts the check
+        soon(lambda: "takeover_check" in [warning["kind"] for warning in self.owner.status()["warnings"]])
+        lost, _ = self.login("a", self.owner, self.standby)
+        self.await_hosts(1, 1)
+        self.initiators.tell("drop", lost)
+        self.await_hosts(0, 1)
+        self.check_stays_for_a_while()
 
     def test_a_reserved_lun_follows_a_host_that_has_reset_itself(self) -> None:
         self.shorten_the_wait_for_stranded_hosts()
