@@ -6,7 +6,7 @@ import subprocess
 
 import nexus
 from command import ISCSI_PORT, IQN, TARGET, CommandTest, main, soon
-from failing_disk import FailingDisk
+from failing_disk import FailingDisk, evict
 from storage_fixture import run
 
 RESERVATION_CONFLICT = 0x18
@@ -31,8 +31,8 @@ class ReturnTest(CommandTest):
         self.addCleanup(session.s.close)
         return session
 
-    def ask(self, cdb, session=None):
-        while (answer := nexus.ask(session or self.a, 0, cdb, True)).startswith("6/"):
+    def ask(self, cdb, session=None, lun=0):
+        while (answer := nexus.ask(session or self.a, lun, cdb, True)).startswith("6/"):
             pass
         return answer
 
@@ -130,6 +130,33 @@ class Ext4(FileTest):
         os.truncate(self.file, 1 << 20)
         self.assert_recovers()
         self.assertEqual(self.file.read_bytes()[0], 3)
+
+    def test_the_file_of_another_lun(self):
+        other = self.file.with_name("other.img")
+        self.text("lun", "add", "kvm", "other", f"path={other}", "size=1M")
+        self.text("lun", "offline", "--force", "other")
+        self.drop_off_and_return()
+        self.drive.mount(self.file.parent)
+        os.replace(other, self.file)
+        self.is_refused("was served as another LUN", "failed")
+
+    def test_a_readonly_lun(self):
+        """Its file has no mark, and only its reads fail."""
+        image, original = self.file.with_name("cd.iso"), self.file.with_name("original")
+        image.write_bytes(b"\4" * (1 << 20))
+        self.text("lun", "add", "kvm/1", "cd", f"path={image}", "readonly=on")
+        run("sync", image)
+        evict(image)
+        self.drop_off_and_return()
+        self.drive.mount(self.file.parent)
+        image.rename(original)
+        image.write_bytes(b"\5" * (1 << 20))
+        self.assertRegex(self.ask("28000000000000000100", lun=1), "^3/")
+        self.assertNotIn("was disconnected", self.holdfast("lun", "recover", "cd").out)
+        os.replace(original, image)
+        self.assertRegex(self.ask("28000000000000000100", lun=1), "^3/")
+        self.assertIn("was disconnected", self.text("lun", "recover", "cd"))
+        self.assertEqual(self.ask("28000000000000000100", lun=1), "04" * 512)
 
     def test_a_file_that_works_stays_open(self):
         shutil.copy2(self.file, self.dir / "data/copy")
