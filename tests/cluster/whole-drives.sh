@@ -150,6 +150,8 @@ on_server 'systemctl stop holdfast-drives
 	echo "colour: red" >>/etc/holdfast/holdfast.yaml
 	fails systemctl start holdfast
 	wait_for systemctl is-failed holdfast-drives
+	tried_again() { [ $(journalctl -u holdfast-drives | grep -c "has errors") -gt 1 ]; }
+	wait_for tried_again
 	sed -i /colour/d /etc/holdfast/holdfast.yaml
 	systemctl start holdfast
 	fails systemctl is-failed holdfast-drives
