@@ -231,6 +231,22 @@ class Paths(TwoNetworks, CommandTest):
         said = self.refused(1, "needs_force", "portal", "add", "net26", f"listen=127.0.26.1:{ISCSI_PORT}")
         self.assertIn("one host would have up to 208 sessions (expected at most 203", said)
 
+    def test_each_change_must_fit_the_limits(self):
+        def needs_force(*command):
+            self.assertIn("up to 40 sessions (expected at most 32", self.refused(1, "needs_force", *command))
+        for n in 3, 4, 5:
+            self.text("portal", "add", f"net{n}", f"listen=127.0.{n}.1:{ISCSI_PORT}")
+        self.text("host", "add", "hv", "initiators=iqn.1991-05.com.microsoft:hv", "sessions_per_path=8")
+        needs_force("initiator", "allow", TARGET, "hv")
+        needs_force("target", "add", f"{IQN}:more", "hosts=hv")
+        self.text("target", "add", f"{IQN}:more", "hosts=hv", "portals=net1")
+        needs_force("target", "set", "more", "portals=")
+        self.text("lun", "add", "more", "quorum", "backend=memory", "size=1M", "type=witness")
+        self.text("target", "set", "more", "portals=")
+        needs_force("lun", "add", "more", "data", "backend=memory", "size=1M")
+        self.assertIn("up to 40 sessions", self.text("initiator", "allow", "--force", TARGET, "hv"))
+        self.text("initiator", "deny", TARGET, "hv")
+
     def test_the_registrations_of_64_hosts(self):
         def set_last(count):
             return "host", "set", "h63", f"sessions_per_path={count}"

@@ -8,7 +8,6 @@
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
 #include "target/iscsi/name.h"
-#include "target/tools/txn/session_limits.h"
 #include "target/tools/txn/txn_edit.h"
 
 static const yaml_node_t *find_host(struct txn *t, const char *name)
@@ -162,7 +161,6 @@ static bool check_host(struct txn *t, const struct config *before, const char *n
 	check_logins(t, &c, was, NULL);
 	check_logins(t, &c, is, was);
 	warn_of_script_networks(t, after, is);
-	txn_check_sessions(t, before, after);
 	if (is && (!was || strcmp(was->group ?: "", is->group ?: "") != 0))
 		txn_note_unnamed(t, after, is);
 	config_free(after);

@@ -21,11 +21,17 @@ struct session_counts {
 	unsigned of_server;
 };
 
-static bool has_several_per_path(const struct config *cfg)
+static bool has_several_per_path(const struct txn *t)
 {
-	for (unsigned i = 0; i < cfg->nhosts; i++)
-		if (cfg->hosts[i].sessions_per_path > 1)
+	const struct doc *d = &t->edit.doc;
+	const yaml_node_t *hosts = doc_get(d, d->root, "hosts");
+
+	for (unsigned i = 0; i < doc_count(hosts); i++) {
+		const char *count = txn_text(t, doc_item(d, hosts, i), "sessions_per_path");
+
+		if (count && strcmp(count, "1") != 0)
 			return true;
+	}
 	return false;
 }
 
@@ -82,16 +88,12 @@ static void check_count(struct txn *t, unsigned was, unsigned is, unsigned limit
 		    "give the hosts fewer sessions per path, or add --force");
 }
 
-void txn_check_sessions(struct txn *t, const struct config *before, const struct config *after)
+static void check_counts(struct txn *t, const struct config *before, const struct config *after)
 {
-	struct session_counts was, is;
-	unsigned others;
+	const unsigned others = after->cluster.name ? portals_of_other_gateways(t) : 0;
+	const struct session_counts was = count_sessions(before, others);
+	const struct session_counts is = count_sessions(after, others);
 
-	if (t->error.kind || !has_several_per_path(after))
-		return;
-	others = after->cluster.name ? portals_of_other_gateways(t) : 0;
-	was = count_sessions(before, others);
-	is = count_sessions(after, others);
 	check_count(t, was.of_windows_host, is.of_windows_host, WINDOWS_SESSIONS_MAX, "one host",
 		    "which is all that Windows can use for a disk");
 	check_count(t, was.of_host, is.of_host, PR_HOST_REGISTRANTS_WARN - 1, "one host",
@@ -100,4 +102,20 @@ void txn_check_sessions(struct txn *t, const struct config *before, const struct
 		    "because each needs a registration for reservations");
 	check_count(t, was.of_server, is.of_server, after->limits.sessions, "this server",
 		    "as set in limits.sessions");
+}
+
+bool txn_check_sessions(struct txn *t)
+{
+	struct config *before, *after;
+
+	if (t->verbatim || !txn_is_edited(t) || !has_several_per_path(t))
+		return true;
+	/* The commit reports a text that is invalid. */
+	before = txn_parse_quietly(t, &t->before);
+	after = txn_parse_quietly(t, &t->edit);
+	if (before && after)
+		check_counts(t, before, after);
+	config_free(before);
+	config_free(after);
+	return !t->error.kind;
 }

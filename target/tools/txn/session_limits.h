@@ -3,13 +3,13 @@
 #ifndef TARGET_TXN_SESSION_LIMITS_H
 #define TARGET_TXN_SESSION_LIMITS_H
 
-#include "target/config/config.h"
 #include "target/tools/txn/txn.h"
 
 /*
  * Calls txn_confirm() if a host has several sessions per path, and the edit raises a number of
  * sessions beyond its limit. Each host is assumed to use all portals of its targets.
+ * A text that the user wrote is not checked. Returns false with t->error set.
  */
-void txn_check_sessions(struct txn *t, const struct config *before, const struct config *after);
+bool txn_check_sessions(struct txn *t);
 
 #endif
