@@ -129,7 +129,7 @@ class Use(OpenTest):
         self.assertEqual(self.copy.status(), 0)
         del self.expected[3 * BLOCK // PAGE], self.expected[4 * BLOCK // PAGE]
         self.assert_served()
-        self.assertEqual(self.request(cmd="host logins", host="b"), script)
+        self.assertEqual(self.request(cmd="host logins", host="b"), {**script, "temporary_target": self.target})
         self.assertEqual(self.request(cmd="backup list")["without_backup"], [])
         self.refused(1, "needs_force", "backup", "close", NAME)
         self.text("backup", "close", "--force", NAME)
