@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Temporary LUNs: `backup open` and `backup close`. The host `b` uses them."""
+import fcntl
 import gzip
 import os
 import pathlib
@@ -387,6 +388,18 @@ class Failures(OpenTest):
         self.daemon.process.terminate()
         self.assertEqual(self.daemon.process.wait(HANG_S), 0)
         self.start_daemon()
+
+    def test_an_upgrade_does_not_wait_for_the_destination(self):
+        """A lease makes the next reader wait, and needs a file that is not open. All hosts would wait for LUS_RESTORE_MS."""
+        self.open()
+        self.addCleanup(signal.signal, signal.SIGIO, signal.signal(signal.SIGIO, signal.SIG_IGN))
+        path = self.file_of(self.middle)
+        shutil.copy(path.rename(self.dir / "away"), path)
+        with open(path, "r+b") as version:
+            fcntl.fcntl(version, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+            self.assertLess(self.json("upgrade")["pause_us"], 5_000_000)
+            self.assertEqual(self.read(0), BUSY)
+        self.assertEqual(self.read_checked(0), self.expected[0])
 
 
 class Large(OpenTest):

@@ -38,7 +38,8 @@ unsigned lus_save(struct record_out *out);
 void lus_restore(const struct record_in *rec);
 /*
  * Waits until the LUs that were open, or in standby, have published that they are so again, or have
- * failed. It does not wait for a disk with unfinished I/O. False: ms have passed.
+ * failed. It does not wait for a disk with unfinished I/O, or for a temporary LUN. False: ms have
+ * passed.
  */
 bool lus_wait_restored(bool witnesses_only, unsigned ms);
 /*

@@ -58,7 +58,9 @@ void opening_inherit(struct opening *o, struct lu_handover *h)
 	const bool has_data = strcmp(o->l->backend, "null") != 0;
 
 	o->handover = h;
-	h->awaited = h->was == LU_WAS_OPEN || h->was == LU_WAS_STANDBY || h->disk.fd >= 0;
+	/* A temporary LUN reads its backup destination again, which must not pause all hosts. */
+	h->awaited = !o->l->version &&
+		     (h->was == LU_WAS_OPEN || h->was == LU_WAS_STANDBY || h->disk.fd >= 0);
 	if (h->awaited)
 		await(&awaited[false]);
 	if (h->awaited && o->lu->id.witness)
