@@ -314,6 +314,20 @@ class Failures(OpenTest):
         self.assertEqual(self.luns()[NAME]["state"], "no_space")
         self.assert_served()
 
+    def test_an_overlay_of_16_gib(self):
+        """Its last slot gets block 9, whose zeroes take no space."""
+        slots = 16 * 1024 * M // BLOCK
+        self.open()
+        self.assertEqual(self.change(0), "")
+        self.daemon.kill()
+        with open(self.overlay, "r+b") as overlay:
+            os.pwrite(overlay.fileno(), struct.pack(">Q", 9 + 1), 4096 + (slots - 1) * 8)
+            overlay.truncate(4 * M + slots * BLOCK)
+        self.start_daemon()
+        self.log_in()
+        self.assertEqual((self.change(BLOCK), self.change(9 * BLOCK)), (NO_SPACE, ""))
+        self.assert_served()
+
     def test_the_overlay_leaves_space_for_others(self):
         self.mount(self.dir / "small", "64M")
         self.open("--overlay", self.dir / "small/overlay")
