@@ -274,7 +274,8 @@ def repair(cluster: Cluster, plan: Plan, disk: str | None = None) -> None:
             plan.confirm(f"split brain: this discards what hosts wrote to {HOSTNAME} while it ran alone "
                          f"(up to {size_text(state.out_of_sync)}), and keeps the data of {cluster.peer}. "
                          f"To keep that of {HOSTNAME} instead, add --use-this-copy")
-        if cluster.peer in cluster.reports and cluster.reports[cluster.peer].diverged:
+        # For a minute after --use-this-copy, the active server's report can still be that of a standby.
+        if cluster.active != cluster.peer and cluster.peer in cluster.reports and cluster.reports[cluster.peer].diverged:
             raise Refused(f"split brain: {cluster.peer} has writes that this server lacks (expected this command there, to choose a copy)")
         plan.add(f"connect DRBD to {cluster.peer}", functools.partial(connect, cluster, drbd, discard))
     elif state.in_sync and cluster.only_current_copy() == HOSTNAME:
