@@ -32,6 +32,7 @@ cat >"$HF_RUN/share/drives.sh" <<-'END'
 	arrays() { grep -c '^md.* active' /proc/mdstat; }
 	marks() { find /etc/udev/rules.d -name '64-holdfast-*' | wc -l; }
 	drives_checked() { [ $(systemctl show -P SubState holdfast-drives) = exited ]; }
+	clashes() { holdfast storage protect | sed -n 's/^LUN \(.*\): .* the name of one of the server.*/\1/p' | xargs; }
 	mirror() { mdadm --create "/dev/md/$1" --run --force --level=1 --raid-devices=1 "$2"; }
 	group() { vgcreate -q "$@"; lvcreate -q -Zn -L 4M -n data "$1" "$2"; }
 END
@@ -178,8 +179,27 @@ say "the guide"
 on_server 'systemctl stop holdfast; udevadm settle; lvchange -ay vms/data; systemctl start holdfast'
 on_server "$(guide whole-drives protect)" | tee /dev/stderr | guide_shows whole-drives protect
 
+say "a host's volume groups get the name of the server's, and then share another name"
+rename_groups() {
+	guest b 'export DM_DISABLE_UDEV=1
+		dmsetup remove_all
+		vgrename --devices $(lun_dev $(iqn data) 0) '"$1 $3"'
+		vgrename --devices $(lun_dev $(iqn data) 1)1 '"$2 $3"
+}
+on_server 'wait_for serves 5
+	[ -z "$(clashes)" ]'
+rename_groups vms parted own
+on_server '[ "$(clashes) $(marks) $(volumes)" = "vms parted 4 own-data" ]
+	cp /etc/lvm/lvmlocal.conf /tmp
+	echo "devices { global_filter = [\"r|^$(drive 1)|\"] }" >>/etc/lvm/lvmlocal.conf
+	[ "$(clashes)" = vms ]
+	mv /tmp/lvmlocal.conf /etc/lvm'
+rename_groups own own shared
+on_server '[ -z "$(clashes)" ]'
+
 say "the drive of a removed LUN is visible again"
-on_server 'holdfast lun remove --force parted
+on_server 'holdfast lun offline --force parted
+	holdfast lun remove --force parted
 	[ "$(marks) $(type_of $(drive 1)-part1)" = "3 LVM2_member" ]'
 
 say "the server puts a volume group of its own on the drive of a LUN, and boots"
