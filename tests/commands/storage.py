@@ -298,6 +298,20 @@ class Protection(NewServer):
         for rule in self.drives.rules.iterdir():
             rule.unlink()
 
+    def replace_pvs(self):
+        pvs = self.dir / "sbin/pvs"
+        pvs.parent.mkdir()
+        pvs.touch(0o755)
+        self.drives.mount("sbin", "--bind", pvs.parent)
+        return pvs
+
+    def clashes(self, pvs, *members):
+        """The LUNs with a name clash, if LVM finds these members: (device, UUID of the group, its name)."""
+        rows = [dict(zip(("pv_name", "vg_uuid", "vg_name"), member)) for member in members]
+        pvs.write_text(f"""#!/bin/sh\ncase $* in *vg_name*) echo '{json.dumps({"report": [{"pv": rows}]})}' ;; esac\n""")
+        devices = self.json("storage", "protect")["devices"]
+        return [device["lun"] for device in devices if "the name of one of the server's" in (device["obstacle"] or "")]
+
     def test_only_what_the_server_does_not_need(self):
         self.serve("--disk=vms=1M", "--user=root")
         run("mkfs.ext4", "-q", self.drive)
@@ -334,7 +348,7 @@ class Protection(NewServer):
 
     def test_further_signs_of_need(self):
         self.serve(f"--disk=raw={LINK}", "--user=root")
-        partition, swaps, pvs = self.drives.add_partition(0), self.dir / "swaps", self.dir / "sbin/pvs"
+        partition, swaps = self.drives.add_partition(0), self.dir / "swaps"
         swaps.write_text(f"Filename Type Size Used Priority\n{partition} partition 4092 0 -2\n")
         run("mount", "--no-mtab", "--bind", swaps, "/proc/swaps")
         self.addCleanup(run, "umount", "--no-mtab", "/proc/swaps")
@@ -349,14 +363,36 @@ class Protection(NewServer):
         self.assertEqual(self.drives.protected(), [])
         self.text("lun", "remove", "--force", "part")
 
-        pvs.parent.mkdir()
-        pvs.touch(0o755)
-        self.drives.mount("sbin", "--bind", pvs.parent)
+        pvs = self.replace_pvs()
         self.drives.record(0, "S:disk/by-id/wwn-0\nE:ID_FS_TYPE=LVM2_member\n")
         group = json.dumps({"report": [{"pv": [{"pv_name": path, "vg_uuid": "own"} for path in self.drives.paths]}]})
         for script, why in (f"echo '{group}'", "a drive that is no LUN"), ("exit 5", "'pvs' has failed"):
             pvs.write_text(f"#!/bin/sh\n{script}\n")
             self.assertIn(why, self.obstacle())
+
+    def test_a_group_with_a_name_of_the_server(self):
+        self.serve(f"--disk=raw={LINK}", "--user=root")
+        partition, pvs = self.drives.add_partition(0), self.replace_pvs()
+        host, server = (self.drive, "1", "pve"), (self.second, "2", "pve")
+        for members, luns in (([host, server], ["raw"]),
+                              ([server, (partition, "1", "pve")], ["raw"]),
+                              ([host, (self.second, "2", "pve2")], []),
+                              ([host, ("[unknown]", "2", "pve")], []),
+                              ([(self.drive, "", ""), (self.second, "", "")], []),
+                              ([server, (self.drives.add_partition(1), "3", "pve")], [])):
+            self.assertEqual(self.clashes(pvs, *members), luns, members)
+            self.assertEqual(self.drives.protected(), [0])
+        self.assertEqual(self.clashes(pvs, (self.drive, "2", "pve"), server), [])  # the server's own group
+
+    def test_two_hosts_with_one_group_name(self):
+        self.serve(f"--disk=raw={LINK}", "--disk=other=/dev/disk/by-id/wwn-1", "--user=root")
+        self.assertEqual(self.clashes(self.replace_pvs(), (self.drive, "1", "pve"), (self.second, "2", "pve")), [])
+
+    def test_a_change_does_not_wait_for_lvm(self):
+        self.serve(f"--disk=raw={LINK}", "--user=root")
+        self.replace_pvs().write_text(f"#!/bin/sh\n: >{self.dir}/asked\n")
+        self.text("lun", "set", "raw", "iops=1000")
+        self.assertFalse((self.dir / "asked").exists())
 
     def test_a_drive_that_appears_after_the_boot(self):
         self.serve(f"--disk=raw={LINK}", "--user=root")
