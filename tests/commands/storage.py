@@ -384,6 +384,12 @@ class Protection(NewServer):
             self.assertEqual(self.drives.protected(), [0])
         self.assertEqual(self.clashes(pvs, (self.drive, "2", "pve"), server), [])  # the server's own group
 
+    def test_a_boot_has_taken_the_volume_of_a_host(self):
+        self.serve(f"--disk=raw={LINK}", "--user=root")
+        (self.dir / "etc/fstab").write_text(f"{LINK} /mnt ext4 nofail\n")
+        self.assertEqual(self.clashes(self.replace_pvs(), (self.drive, "1", "pve"), (self.second, "2", "pve")), ["raw"])
+        self.assertIn("/etc/fstab refers to it; also, a volume group", self.obstacle())
+
     def test_two_hosts_with_one_group_name(self):
         self.serve(f"--disk=raw={LINK}", "--disk=other=/dev/disk/by-id/wwn-1", "--user=root")
         self.assertEqual(self.clashes(self.replace_pvs(), (self.drive, "1", "pve"), (self.second, "2", "pve")), [])
