@@ -390,6 +390,17 @@ class Protection(NewServer):
         self.assertEqual(self.clashes(self.replace_pvs(), (self.drive, "1", "pve"), (self.second, "2", "pve")), ["raw"])
         self.assertIn("/etc/fstab refers to it; also, a volume group", self.obstacle())
 
+    def test_names_that_cannot_be_checked(self):
+        self.serve(f"--disk=raw={LINK}", "--user=root")
+        pvs = self.replace_pvs()
+        self.clashes(pvs)
+        self.assertEqual(self.holdfast("storage", "protect").err, "")
+        pvs.write_text("#!/bin/sh\nexit 5\n")
+        done = self.holdfast("storage", "protect")
+        self.assertEqual((done.status, "were not checked" in done.err), (0, True), done)
+        pvs.unlink()  # a server without LVM
+        self.assertEqual(self.holdfast("storage", "protect").err, "")
+
     def test_two_hosts_with_one_group_name(self):
         self.serve(f"--disk=raw={LINK}", "--disk=other=/dev/disk/by-id/wwn-1", "--user=root")
         self.assertEqual(self.clashes(self.replace_pvs(), (self.drive, "1", "pve"), (self.second, "2", "pve")), [])

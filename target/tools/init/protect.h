@@ -28,6 +28,11 @@
  */
 void protect_sync(const char *config, const struct config *c, json_t *report, struct txn_error *e);
 /*
+ * Adds an obstacle to each device of that report on which a volume group has the name of one of the
+ * server's. Returns false if pvs fails. Call it last, because LVM waits for a drive that hangs.
+ */
+bool protect_check_names(const struct config *c, json_t *report);
+/*
  * protect_sync() under the configuration's lock, for a command that does not end with a
  * transaction. It does nothing if no LUN of `before` has a device. A boot makes up for a failure.
  */

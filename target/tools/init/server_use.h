@@ -12,6 +12,8 @@
 
 #include "target/config/config.h"
 
+#define SERVER_PVS "/sbin/pvs"
+
 /* Judges mounts, swap, /etc/fstab and the devices above dev. It opens no device. */
 const char *server_use(dev_t dev, const struct config *c);
 /* Also asks LVM about inactive volume groups, if udev has found or may hide a physical volume. */
