@@ -875,7 +875,8 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	Keeps this server's LVM, md and udisks away from the hosts' data on LUNs with a path in _/dev_.
 	It writes and removes the rules _/etc/udev/rules.d/64-holdfast-\*.rules_, as *init* and the
 	commands that change the configuration do. It also deactivates unused logical volumes and arrays
-	on those devices. A device that the server itself uses is left alone, which is no error. The
+	on those devices. A device that the server itself uses is left alone, which is no error. Nor
+	is a volume group with the name of one of the server's, which the command only reports. The
 	command needs root but no daemon, and is refused on two servers. *holdfast-drives.service* runs
 	it at each boot. The JSON has *devices*, each with *lun*, *path*, *deactivated* and *obstacle*
 	(null if protected). See _whole-drives.md_.
