@@ -405,9 +405,13 @@ class Protection(NewServer):
         self.serve(f"--disk=raw={LINK}", "--disk=other=/dev/disk/by-id/wwn-1", "--user=root")
         self.assertEqual(self.clashes(self.replace_pvs(), (self.drive, "1", "pve"), (self.second, "2", "pve")), [])
 
-    def test_a_change_does_not_wait_for_lvm(self):
-        self.serve(f"--disk=raw={LINK}", "--user=root")
+    def test_no_needless_wait_for_lvm(self):
+        self.serve("--disk=vms=1M", "--user=root")
         self.replace_pvs().write_text(f"#!/bin/sh\n: >{self.dir}/asked\n")
+        self.text("storage", "protect")
+        self.assertFalse((self.dir / "asked").exists())
+        self.text("lun", "add", "data", "raw", f"path={LINK}")
+        (self.dir / "asked").unlink(missing_ok=True)
         self.text("lun", "set", "raw", "iops=1000")
         self.assertFalse((self.dir / "asked").exists())
 
