@@ -197,6 +197,13 @@ on_server '[ "$(clashes) $(marks) $(volumes)" = "vms parted 4 own-data" ]
 rename_groups own own shared
 on_server '[ -z "$(clashes)" ]'
 
+say "a host creates such a group on a drive that LVM on the server remembers as empty"
+guest b 'wipefs -a $(lun_dev $(iqn data) 0)'
+on_server 'pvscan --cache; pvs; grep ^scan: /run/lvm/hints'
+guest b 'vgcreate own $(lun_dev $(iqn data) 0)'
+on_server '[ "$(clashes)" = vms ]'
+guest b 'vgrename own renamed'
+
 say "the drive of a removed LUN is visible again"
 on_server 'holdfast lun offline --force parted
 	holdfast lun remove --force parted
