@@ -11,6 +11,7 @@
 #include "target/config/config.h"
 #include "target/config/config_read.h"
 #include "target/config/disk_check.h"
+#include "target/runtime/base/path.h"
 
 struct check {
 	struct reader *r; /* collects the errors; its document is still open */
@@ -103,13 +104,9 @@ void check_notifications(struct check *k);
 void check_dirs(struct check *k);
 
 /*
- * Functions for paths; the caller frees the results. path_join() returns dir/path, or path if it is
- * absolute, without empty and "." components. path_dir() returns the directory part of a path.
- * dir_will_be() returns whether a directory exists or will exist: the daemon creates the last
- * component of state_dir and data_dir when it starts.
+ * Returns whether a directory exists or will exist: the daemon creates the last component of
+ * state_dir and data_dir when it starts.
  */
-char *path_join(const char *dir, const char *path);
-char *path_dir(const char *path);
 bool dir_will_be(const struct config *c, const char *dir);
 /*
  * Returns whether dir is part of /dev itself and not of another file system below it. A file that

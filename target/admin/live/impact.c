@@ -8,9 +8,9 @@
 #include "target/runtime/base/mutate.h"
 #include "target/config/config_diff.h"
 #include "target/config/config_lookup.h"
-#include "target/config/config_read.h"
 #include "target/admin/live/impact_clones.h"
 #include "target/admin/live/impact_secrets.h"
+#include "target/runtime/base/alloc.h"
 
 enum { NONE = -1 };
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/runtime/base/alloc.h"
 #include "target/runtime/base/json.h"
-#include "target/config/config_read.h"
 
 enum { NAMES_SHOWN = 4, TEXT_MAX = 2048 };
 

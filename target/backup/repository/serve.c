@@ -11,7 +11,6 @@
 #include "target/runtime/base/file_owner.h"
 #include "target/runtime/base/json.h"
 #include "target/runtime/base/min.h"
-#include "target/config/config_check.h"
 #include "target/config/config_schema.h"
 #include "target/config/config_text.h"
 #include "target/backup/recovery/copy.h"
@@ -20,6 +19,8 @@
 #include "target/runtime/base/mounts.h"
 #include "target/backup/repository/scrub.h"
 #include "target/backup/repository/view.h"
+#include "target/runtime/base/alloc.h"
+#include "target/runtime/base/path.h"
 #include "target/state/state_file.h"
 
 enum { POSTPONED_MAX = 12 }; /* expired versions that may stay without a warning */

@@ -16,10 +16,10 @@
 #include "backends/trouble.h"
 #include "target/runtime/base/json.h"
 #include "target/runtime/base/min.h"
-#include "target/config/config_read.h"
 #include "target/runtime/log/log.h"
 #include "target/backup/repository/fetch.h"
 #include "target/backup/repository/view.h"
+#include "target/runtime/base/alloc.h"
 #include "target/state/overlay.h"
 
 enum {

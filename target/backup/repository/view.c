@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "target/runtime/base/alloc.h"
 #include "target/runtime/base/json.h"
 #include "target/runtime/base/min.h"
 #include "target/runtime/base/prefetch.h"
-#include "target/config/config_read.h"
 
 enum {
 	EARLY_TABLES = 256,   /* so many are checked before the answer: 48 MiB */

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/config/config_read.h"
 #include "target/config/config_shared.h"
+#include "target/runtime/base/alloc.h"
 #include "target/runtime/base/hex.h"
 #include "target/runtime/log/log.h"
 #include "target/state/state_file.h"

@@ -8,7 +8,7 @@
 #include "target/serve/cluster/cluster.h"
 #include "target/config/config_buffers.h"
 #include "target/config/config_lookup.h"
-#include "target/config/config_read.h"
+#include "target/runtime/base/alloc.h"
 #include "target/runtime/log/log.h"
 #include "target/serve/manage/admission.h"
 #include "target/serve/manage/outdated.h"

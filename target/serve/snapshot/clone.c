@@ -12,7 +12,7 @@
 
 #include "backends/file/file_cow.h"
 #include "backends/file/file_delete.h"
-#include "target/config/config_check.h"
+#include "target/runtime/base/path.h"
 #include "target/runtime/log/log.h"
 #include "target/serve/snapshot/restore.h"
 #include "target/state/state_file.h"

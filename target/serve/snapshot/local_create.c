@@ -9,10 +9,10 @@
 
 #include "backends/file/file_cow.h"
 #include "backends/file/file_cowblocks.h"
+#include "target/runtime/base/command.h"
 #include "target/runtime/base/completion.h"
 #include "target/runtime/base/size_text.h"
 #include "target/serve/lu/lu.h"
-#include "target/serve/snapshot/command.h"
 #include "target/serve/snapshot/local.h"
 #include "target/state/state_file.h"
 
@@ -362,14 +362,14 @@ int local_instant(struct snapshot_member *m, struct snapshot_error *e)
 static int run_create(struct snapshot_member *m, unsigned timeout_ms, struct snapshot_error *e)
 {
 	struct draft *d = m->priv;
-	struct snapshot_command command = { .key = "create",
-					    .text = m->config->snapshots.create,
-					    .lun = m->config->name,
-					    .snapshot = m->info.name,
-					    .path = m->config->path,
-					    .timeout_ms = timeout_ms,
-					    .cancel = &m->job->cancel };
-	const int err = snapshot_command_run(&command, e);
+	struct shell_command command = { .key = "create",
+					 .text = m->config->snapshots.create,
+					 .lun = m->config->name,
+					 .snapshot = m->info.name,
+					 .path = m->config->path,
+					 .timeout_ms = timeout_ms,
+					 .cancel = &m->job->cancel };
+	const int err = shell_command_run(&command, e);
 
 	/* One that has failed by itself may have found another volume of this name. */
 	d->made = !err || err == -ETIMEDOUT || err == -ECANCELED;

@@ -22,19 +22,6 @@ enum { UNSCHEDULED_WARNING_S = 24 * 3600 }; /* of lost history that no schedule 
 static pthread_mutex_t sets_lock = PTHREAD_MUTEX_INITIALIZER;
 static CDS_LIST_HEAD(sets); /* the closed ones first */
 
-int snapshot_fail(struct snapshot_error *e, int err, const char *code, const char *hint,
-		  const char *fmt, ...)
-{
-	va_list ap;
-
-	e->code = code;
-	e->hint = hint;
-	va_start(ap, fmt);
-	vsnprintf(e->text, sizeof(e->text), fmt, ap);
-	va_end(ap);
-	return err;
-}
-
 int snapshot_no_memory(struct snapshot_error *e)
 {
 	return snapshot_fail(e, -ENOMEM, "internal", NULL, "out of memory");
@@ -51,12 +38,6 @@ int snapshot_store_exists(const char *store, struct snapshot_error *e)
 	return snapshot_fail(e, -EEXIST, "needs_force",
 			     "overwrite it with --force, or restore to a new LUN",
 			     "%s exists, and the restore would replace its data", store);
-}
-
-int snapshot_io_error(struct snapshot_error *e, int err, const char *verb, const char *path)
-{
-	return snapshot_fail(e, err, "failed", NULL, "cannot %s %s: %s", verb, path,
-			     strerror(-err));
 }
 
 int snapshot_store_error(struct snapshot_error *e, int err, const char *path)

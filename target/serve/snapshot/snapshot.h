@@ -24,6 +24,7 @@
 #include <stdint.h>
 
 #include "scsi/limits.h"
+#include "target/runtime/base/error.h"
 
 struct config_lun;
 struct lu;
@@ -37,7 +38,6 @@ enum {
 	SNAPSHOT_LUNS_MAX = 64, /* in one snapshot */
 	SNAPSHOTS_MAX = 256,	/* of one LUN */
 	SNAPSHOT_JOBS_MAX = 64, /* running at a time */
-	SNAPSHOT_TEXT_MAX = 512,
 	SNAPSHOT_PATH_MAX = 1024,
 };
 
@@ -46,20 +46,7 @@ enum {
 /* Of the snapshots of backup jobs, and of the name under which a restore is recorded. */
 #define SNAPSHOT_BACKUP_PREFIX	  SNAPSHOT_SCHEDULED_PREFIX "backup-"
 
-struct snapshot_error {
-	const char *code; /* static; as in control_error(): "refused", "not_found", ... */
-	const char *hint; /* static: what to do; or NULL */
-	char text[SNAPSHOT_TEXT_MAX];
-	unsigned
-		culprit; /* of a job that creates: 1 + the index of the set that has failed; or 0 */
-};
-
-/* Fills in e and returns err. code and hint are static. Does not block. */
-int snapshot_fail(struct snapshot_error *e, int err, const char *code, const char *hint,
-		  const char *fmt, ...) __attribute__((format(printf, 5, 6)));
-/* "cannot VERB PATH: error". Returns err. */
-int snapshot_io_error(struct snapshot_error *e, int err, const char *verb, const char *path);
-/* The same for a failed store_open(). */
+/* As snapshot_io_error(), for a failed store_open(). */
 int snapshot_store_error(struct snapshot_error *e, int err, const char *path);
 
 enum snapshot_method {

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "target/config/config_check.h"
+#include "target/runtime/base/path.h"
 #include "target/state/state_file.h"
 #include "target/tools/init/devices.h"
 

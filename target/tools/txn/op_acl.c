@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "target/config/config_lookup.h"
-#include "target/config/config_read.h"
 #include "target/iscsi/name.h"
+#include "target/runtime/base/alloc.h"
 #include "target/tools/txn/txn_edit.h"
 
 /*

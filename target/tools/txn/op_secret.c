@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "target/config/config_lookup.h"
-#include "target/config/config_read.h"
+#include "target/runtime/base/alloc.h"
 #include "target/tools/txn/txn_edit.h"
 
 #define PREVIOUS "previous_secret"

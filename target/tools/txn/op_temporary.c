@@ -7,8 +7,9 @@
 
 #include "target/config/config_look.h"
 #include "target/config/config_backup.h"
-#include "target/config/config_check.h"
 #include "target/config/config_text.h"
+#include "target/runtime/base/alloc.h"
+#include "target/runtime/base/path.h"
 #include "target/state/overlay.h"
 #include "target/tools/txn/temporary.h"
 #include "target/tools/txn/txn_edit.h"

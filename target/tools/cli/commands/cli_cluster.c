@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/config/config_read.h"
+#include "target/runtime/base/alloc.h"
 #include "target/tools/cli/commands/cli_change.h"
 #include "target/tools/cli/terminal/cli_error.h"
 #include "target/tools/cli/query/cli_show.h"

@@ -3,15 +3,18 @@
  * Runs a command of the section `snapshots`, or `notify`, with /bin/sh. Names reach it only through
  * its environment and input, so they are never parsed by the shell. Any thread that may block.
  */
-#ifndef TARGET_SNAPSHOT_COMMAND_H
-#define TARGET_SNAPSHOT_COMMAND_H
+#ifndef TARGET_BASE_COMMAND_H
+#define TARGET_BASE_COMMAND_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <sys/types.h>
 
-#include "target/serve/snapshot/snapshot.h"
+#include "target/runtime/base/error.h"
 
-struct snapshot_command {
+enum { COMMAND_LINE_MAX = 1024 }; /* bytes that are kept of a line of output */
+
+struct shell_command {
 	const char *key; /* in the configuration, for messages */
 	const char *text;
 	const char *lun, *snapshot; /* HOLDFAST_LUN and HOLDFAST_SNAPSHOT */
@@ -24,7 +27,7 @@ struct snapshot_command {
 	char *raw;
 	size_t raw_size;
 	/* Result: the last line of its standard output, with '?' for all but printable ASCII. */
-	char output[SNAPSHOT_PATH_MAX];
+	char output[COMMAND_LINE_MAX];
 };
 
 /*
@@ -32,7 +35,7 @@ struct snapshot_command {
  * error. After the timeout (-ETIMEDOUT) or a cancel (-ECANCELED) its process group is killed, and
  * not waited for.
  */
-int snapshot_command_run(struct snapshot_command *c, struct snapshot_error *e);
+int shell_command_run(struct shell_command *c, struct snapshot_error *e);
 
 /*
  * Starts argv[0], searched in PATH, in its own process group. fds are its standard input, output

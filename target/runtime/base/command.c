@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/serve/snapshot/command.h"
+#include "target/runtime/base/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,10 +12,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "scsi/limits.h"
+#include "target/runtime/base/deadline.h"
 #include "target/runtime/base/job.h"
 #include "target/runtime/base/spawn.h"
 #include "target/runtime/base/write_all.h"
-#include "target/runtime/loop/reactor.h"
 
 enum {
 	/* How late the exit is noticed if a background process keeps the pipes open. */
@@ -28,7 +29,7 @@ enum {
 struct output {
 	int fds[2];
 	bool join; /* the first lines are kept instead, as one: an error's cause comes first */
-	char line[SNAPSHOT_PATH_MAX];
+	char line[COMMAND_LINE_MAX];
 	size_t len;
 	bool line_ended;
 	char *raw; /* where the next byte is copied */
@@ -87,7 +88,7 @@ static void environment_free(char **env)
 }
 
 /* The daemon's environment, after VARIABLES allocated entries. NULL: out of memory. */
-static char **environment_new(const struct snapshot_command *c)
+static char **environment_new(const struct shell_command *c)
 {
 	const char *const own[VARIABLES][2] = { { "HOLDFAST_LUN", c->lun },
 						{ "HOLDFAST_SNAPSHOT", c->snapshot },
@@ -149,7 +150,7 @@ static int input_open(const char *text, int *fd)
 	return *fd < 0 ? -errno : write_all(*fd, text, strlen(text), 0);
 }
 
-static int spawn(const struct snapshot_command *c, int in, int out, int err, pid_t *pid)
+static int spawn(const struct shell_command *c, int in, int out, int err, pid_t *pid)
 {
 	char *argv[] = { (char *)"/bin/sh", (char *)"-c", strdup(c->text), (char *)"sh", NULL };
 	char **env = environment_new(c);
@@ -179,17 +180,16 @@ void command_kill(pid_t pid)
 		free(copy);
 }
 
-static int await_exit(const struct snapshot_command *c, pid_t pid, struct output out[2],
-		      int *status)
+static int await_exit(const struct shell_command *c, pid_t pid, struct output out[2], int *status)
 {
-	const uint64_t deadline = reactor_now_ms() + c->timeout_ms;
+	const uint64_t deadline = monotonic_ms() + c->timeout_ms;
 
 	while (waitpid(pid, status, WNOHANG) != pid) {
 		struct pollfd fds[2] = { { out[0].fds[0], POLLIN, 0 },
 					 { out[1].fds[0], POLLIN, 0 } };
 		const bool cancelled = c->cancel && atomic_load(c->cancel);
 
-		if (cancelled || reactor_now_ms() >= deadline) {
+		if (cancelled || monotonic_ms() >= deadline) {
 			command_kill(pid);
 			return cancelled ? -ECANCELED : -ETIMEDOUT;
 		}
@@ -204,7 +204,7 @@ static int await_exit(const struct snapshot_command *c, pid_t pid, struct output
 	return 0;
 }
 
-static int report(const struct snapshot_command *c, int r, int status, const char *errors,
+static int report(const struct shell_command *c, int r, int status, const char *errors,
 		  struct snapshot_error *e)
 {
 	char how[96], lun[LU_NAME_MAX + 8] = "";
@@ -230,7 +230,7 @@ static int report(const struct snapshot_command *c, int r, int status, const cha
 	return r ? r : -EIO;
 }
 
-int snapshot_command_run(struct snapshot_command *c, struct snapshot_error *e)
+int shell_command_run(struct shell_command *c, struct snapshot_error *e)
 {
 	struct output out[2] = { { .fds = { -1, -1 }, .raw = c->raw, .raw_left = c->raw_size },
 				 { .fds = { -1, -1 }, .join = true } };
