@@ -349,7 +349,7 @@ struct command {
 /* Sends a command and waits for its end. Returns the SCSI status, or -1. */
 static inline int link_command(struct link *l, struct command *c)
 {
-	uint8_t bhs[BHS_LEN] = { OP_SCSI_CMD, F_FINAL | F_SIMPLE }, data[TEXT_MAX];
+	uint8_t bhs[BHS_LEN] = { OP_SCSI_CMD, F_FINAL | F_SIMPLE }, data[TEXT_MAX] = { 0 };
 	uint32_t room = c->in_len;
 
 	c->in_len = c->sense = 0;

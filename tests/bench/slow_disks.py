@@ -10,7 +10,6 @@ import concurrent.futures
 import contextlib
 import json
 import math
-import mmap
 import os
 import pathlib
 import struct
@@ -19,23 +18,21 @@ import sys
 import time
 
 sys.path.append("tests/commands")
-import loop  # noqa: E402
 import nexus  # noqa: E402
 from backup_fixture import BLOCK, M, run  # noqa: E402
 from command import HANG_S, IQN, ISCSI_PORT, PROGRAMS, TARGET, CommandTest, main, soon  # noqa: E402
+from model_drive import AT_ONCE, Model, ModelDrive  # noqa: E402
 from reference_host import RESPONSE, unmap  # noqa: E402
 
 G, VOLUME, BUSY, OLD_COMMIT = 1024 * M, 10 ** 13, 0x08, "013c3f99"
-# Disks, seconds for each request, and bytes per second of each disk.
-AT_ONCE, ARRAY, ONE_DISK, DISTANT = (1, 0, 0), (12, 0.006, 150 * M), (1, 0.005, 150 * M), (256, 0.020, 0)
+ARRAY, ONE_DISK, DISTANT = Model(12, 0.006, 150 * M), Model(1, 0.005, 150 * M), Model(256, 0.020, 0)
 # Long transfers run on disks that are so many times slower, so that the time is spent waiting even on a busy machine.
 SLOWDOWN = int(os.getenv("BENCH_SLOWDOWN", "8"))
-READAHEAD = 128 << 10  # that of most disks; for loop devices it depends on the kernel
 WRITES = "-r0", "-b8K", "--fua"
 
 
 def slowed(model, factor):
-    return model[0], model[1] * factor, model[2] // factor
+    return model._replace(latency=model.latency * factor, bytes_per_s=model.bytes_per_s // factor)
 
 
 def seconds(action, *arguments):
@@ -50,7 +47,7 @@ class Server(CommandTest):
     def __init__(self, programs, size, file_size=0):
         super().__init__()
         self.DAEMON, self.CLI = programs / "holdfastd", programs / "holdfast"
-        self.size, self.file_size, self.controls, self.seed = size, file_size, [], 0
+        self.size, self.file_size, self.drives, self.seed = size, file_size, [], 0
 
     def __enter__(self):
         try:
@@ -73,30 +70,16 @@ class Server(CommandTest):
             keys = f"path: {self.dir}/data/disk.img"
         else:
             (self.dir / "data").mkdir()
-            keys = f"path: {self.device('disk', self.size, 'full')}"
+            keys = f"path: {self.device('disk', self.size, full=True)}"
         text = super().configuration().replace(f"path: {self.dir}/disk.img, size: 1M", keys)
         return f"data_dir: {self.dir}/data\n" + text.replace("buffers: 128M, ", "").replace("hosts: [a]", "hosts: [a, b]")
 
     def make_daemon(self, environment=()):
         super().make_daemon([f"PATH={self.CLI.parent}:{os.environ['PATH']}"])
 
-    def device(self, name, size, *full):
-        path, control = self.dir / f"{name}.fuse", self.dir / f"{name}.control"
-        path.touch()
-        control.write_bytes(bytes(32))
-        with open(control, "r+b") as file:
-            self.controls.append(mmap.mmap(file.fileno(), 0))
-        model = self.enterContext(subprocess.Popen([PROGRAMS / "tests/bench/slowdisk", path, str(size), control, *full],
-                                                   stdout=subprocess.PIPE))
-        self.addCleanup(model.kill)
-        self.assertEqual(model.stdout.readline(), b"mounted\n")
-        self.addCleanup(run, "umount", "--lazy", path)
-        device = loop.attach("--direct-io=on", "--sector-size=512", path)
-        self.enterContext(open(device, "rb"))
-        run("losetup", "--detach", device)  # takes effect at its last close
-        self.addCleanup(run, "blockdev", "--setra", run("blockdev", "--getra", device), device)
-        run("blockdev", "--setra", str(READAHEAD // 512), device)
-        return device
+    def device(self, name, size, full=False):
+        self.drives.append(ModelDrive(self, name, size, full))
+        return self.drives[-1].device
 
     def file_system(self, name):
         device = self.device(name, 4 * G)
@@ -106,8 +89,8 @@ class Server(CommandTest):
         self.addCleanup(run, "umount", self.dir / name)
 
     def set_speed(self, model, pause=0):
-        for control in self.controls:
-            control[:] = struct.pack("4Q", model[0], int(model[1] * 1e9), model[2], time.monotonic_ns() + int(pause * 1e9))
+        for drive in self.drives:
+            drive.set_speed(model, pause)
 
     def add_job(self):
         self.text("backup", "add", "job", "luns=disk", f"to={self.dir}/backups", "manual=on", "keep_last=9")
@@ -298,7 +281,7 @@ class Figures(CommandTest):
 
         def measure(s):
             s.add_job()
-            s.set_speed(slowed((1, 0, 150 * M), SLOWDOWN))
+            s.set_speed(slowed(Model(1, 0, 150 * M), SLOWDOWN))
             with concurrent.futures.ThreadPoolExecutor() as pool:
                 backup = pool.submit(s.command, "backup", "run", "job")
                 soon(lambda: any(s.dir.glob("backups/disk/*.qcow2")) or time.sleep(0.05))

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A model of a disk array, for a loop device with direct I/O. It mounts itself over FILE with FUSE,
- * prints a line, and keeps its data in memory. Each read or write takes the disk that is free
- * first, for a fixed latency plus its transfer time. Flushes and discards take no time.
+ * prints a line, and keeps its data in memory. Each disk has a queue, and needs a fixed latency
+ * plus the transfer time for each request. Discards take no time.
  *
  *	slowdisk FILE BYTES CONTROL [full]
  *
@@ -12,8 +12,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fuse.h>
+#include <math.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,12 +29,23 @@
 #include <unistd.h>
 
 enum { PAGE = 4096, WORDS = PAGE / 8, REQUEST_MAX = 1 << 20, DISKS_MAX = 256, QUEUE_MAX = 2048 };
+enum { STREAM_MAX = 16 << 20 }; /* bytes after which a disk that sorts turns to older requests */
 #define SEC UINT64_C(1000000000)
 
 static const volatile struct control {
 	uint64_t disks, latency_ns;
 	uint64_t bytes_per_s;	  /* of each disk; 0: no limit */
 	uint64_t paused_until_ns; /* CLOCK_MONOTONIC */
+	uint64_t
+		stripe; /* bytes on one disk; 0: a request takes the disk with the shortest queue */
+	/*
+	 * Not 0: a disk sorts up to so many requests. With one request, its latency is doubled, and
+	 * with that many it is latency_ns. A request that continues a stream has no latency.
+	 */
+	uint64_t ncq;
+	uint64_t hit_percent; /* of the reads, which end at once */
+	uint64_t cache;	      /* so many writes end before they are done; then reads go first */
+	uint64_t flush_ns;    /* a flush takes its place in a queue; 0: it ends at once */
 } *control;
 
 static struct page {
@@ -40,13 +53,21 @@ static struct page {
 	uint64_t *data;
 } *pages;
 
-static struct request {
-	uint64_t due_ns, unique, off;
+struct request {
+	struct request *next;
+	uint64_t arrived_ns, unique, off;
 	uint32_t opcode, len;
-} queue[QUEUE_MAX];
+	bool cached; /* a write that has been answered */
+};
 
-static unsigned queued;
-static uint64_t size, first_word, free_at[DISKS_MAX];
+static struct disk {
+	struct request *queue, *current;
+	unsigned requests; /* with `current` */
+	uint64_t free_ns;  /* when `current`, or the last request, is done */
+	uint64_t head, stream_bytes;
+} disks[DISKS_MAX];
+
+static uint64_t size, first_word, cached_writes;
 static int fuse;
 
 static uint64_t now_ns(void)
@@ -113,17 +134,9 @@ static void store(const char *from, uint64_t off, uint64_t len)
 
 /* ---- time ------------------------------------------------------------------------------------ */
 
-static void enqueue(const struct fuse_in_header *h, uint64_t off, uint32_t len)
+static uint64_t later_of(uint64_t a, uint64_t b)
 {
-	const uint64_t rate = control->bytes_per_s, paused = control->paused_until_ns;
-	uint64_t start = now_ns(), *disk = free_at;
-
-	for (unsigned i = 1; i < control->disks && i < DISKS_MAX; i++)
-		disk = free_at[i] < *disk ? &free_at[i] : disk;
-	start = start > paused ? start : paused;
-	start = start > *disk ? start : *disk;
-	*disk = start + control->latency_ns + (rate ? len * SEC / rate : 0);
-	queue[queued++] = (struct request){ *disk, h->unique, off, h->opcode, len };
+	return a > b ? a : b;
 }
 
 static void complete(const struct request *r)
@@ -131,13 +144,136 @@ static void complete(const struct request *r)
 	static uint64_t buf[(REQUEST_MAX + 2 * PAGE) / 8];
 	const struct fuse_write_out written = { r->len };
 
-	if (r->opcode == FUSE_WRITE) {
-		reply(r->unique, 0, &written, sizeof(written));
+	if (r->opcode != FUSE_READ) {
+		reply(r->unique, 0, &written, r->opcode == FUSE_WRITE ? sizeof(written) : 0);
 		return;
 	}
 	for (uint64_t i = r->off / PAGE; i * PAGE < r->off + r->len; i++)
 		load(&pages[i], buf + (i - r->off / PAGE) * WORDS);
 	reply(r->unique, 0, (char *)buf + r->off % PAGE, r->len);
+}
+
+static void take_into_cache(struct request *r)
+{
+	complete(r);
+	r->cached = true;
+	cached_writes++;
+}
+
+/* The oldest write that waits for room in the cache gets it. */
+static void refill_cache(void)
+{
+	struct request *oldest = NULL;
+
+	for (struct disk *d = disks; d < disks + DISKS_MAX; d++) {
+		struct request *r = d->queue;
+
+		while (r && (r->opcode != FUSE_WRITE || r->cached))
+			r = r->next;
+		if (r && (!oldest || r->arrived_ns < oldest->arrived_ns))
+			oldest = r;
+	}
+	if (oldest && cached_writes < control->cache)
+		take_into_cache(oldest);
+}
+
+static struct disk *disk_for(uint64_t off)
+{
+	const uint64_t wanted = later_of(control->disks, 1), stripe = control->stripe;
+	const uint64_t count = wanted < DISKS_MAX ? wanted : DISKS_MAX;
+	struct disk *best = disks;
+
+	if (stripe)
+		return &disks[off / stripe % count];
+	for (struct disk *d = disks; d < disks + count; d++)
+		if (d->requests < best->requests)
+			best = d;
+	return best;
+}
+
+static bool ends_at_once(uint32_t opcode)
+{
+	static uint64_t reads;
+
+	if (opcode == FUSE_FSYNC)
+		return !control->flush_ns;
+	/* 37 and 100 have no common factor, so the hits are spread evenly. */
+	return opcode == FUSE_READ && reads++ * 37 % 100 < control->hit_percent;
+}
+
+static void enqueue(const struct fuse_in_header *h, uint64_t off, uint32_t len)
+{
+	const struct request request = { NULL, now_ns(), h->unique, off, h->opcode, len, false };
+	const bool goes_first = control->cache && h->opcode == FUSE_READ;
+	struct disk *d = disk_for(off);
+	struct request *r, **place = &d->queue;
+
+	if (ends_at_once(h->opcode)) {
+		complete(&request);
+		return;
+	}
+	r = malloc(sizeof(*r));
+	if (!r)
+		abort();
+	*r = request;
+	if (r->opcode == FUSE_WRITE && cached_writes < control->cache)
+		take_into_cache(r);
+	while (*place && !(goes_first && (*place)->opcode != FUSE_READ))
+		place = &(*place)->next;
+	r->next = *place;
+	*place = r;
+	d->requests++;
+}
+
+static uint64_t seek_ns(const struct disk *d)
+{
+	const double ncq = (double)control->ncq;
+
+	if (ncq < 2)
+		return control->latency_ns;
+	return (uint64_t)((double)control->latency_ns * 2 /
+			  (1 + log(fmin(d->requests, ncq)) / log(ncq)));
+}
+
+/* A disk's time goes on while this process is not scheduled. */
+static void begin_next(struct disk *d)
+{
+	const uint64_t rate = control->bytes_per_s, stripe = control->stripe;
+	struct request *r, **place = &d->queue;
+	uint64_t ns = 0;
+
+	while (*place && (*place)->off != d->head)
+		place = &(*place)->next;
+	if (!control->ncq || !*place || d->stream_bytes >= STREAM_MAX) {
+		place = &d->queue;
+		d->stream_bytes = 0;
+		ns = seek_ns(d);
+	}
+	r = d->current = *place;
+	*place = r->next;
+	d->stream_bytes += r->len;
+	d->head = r->off + r->len;
+	if (stripe && d->head % stripe == 0)
+		d->head += (control->disks - 1) * stripe;
+	if (r->opcode == FUSE_FSYNC)
+		ns = control->flush_ns;
+	d->free_ns = later_of(d->free_ns, later_of(r->arrived_ns, control->paused_until_ns));
+	d->free_ns += ns + (rate ? r->len * SEC / rate : 0);
+}
+
+static void end_current(struct disk *d)
+{
+	struct request *r = d->current;
+
+	d->current = NULL;
+	d->requests--;
+	if (r->cached) {
+		cached_writes--;
+		refill_cache();
+	} else {
+		complete(r);
+	}
+	free(r);
 }
 
 /* Returns the time until the next request is due. */
@@ -146,13 +282,15 @@ static uint64_t complete_due(void)
 	const uint64_t now = now_ns();
 	uint64_t next = now + SEC, later;
 
-	for (unsigned i = 0; i < queued;) {
-		if (queue[i].due_ns <= now) {
-			complete(&queue[i]);
-			queue[i] = queue[--queued];
-		} else {
-			next = queue[i].due_ns < next ? queue[i].due_ns : next;
-			i++;
+	for (struct disk *d = disks; d < disks + DISKS_MAX; d++) {
+		while (d->current || d->queue) {
+			if (!d->current)
+				begin_next(d);
+			if (d->free_ns > now) {
+				next = d->free_ns < next ? d->free_ns : next;
+				break;
+			}
+			end_current(d);
 		}
 	}
 	later = now_ns();
@@ -167,8 +305,8 @@ static void serve(const struct fuse_in_header *h)
 		.major = 7,
 		.minor = 31,
 		.flags = FUSE_ASYNC_READ | FUSE_ASYNC_DIO | FUSE_BIG_WRITES | FUSE_MAX_PAGES,
-		.max_background = QUEUE_MAX / 2,
-		.congestion_threshold = QUEUE_MAX / 2,
+		.max_background = QUEUE_MAX,
+		.congestion_threshold = QUEUE_MAX,
 		.max_write = REQUEST_MAX,
 		.max_pages = REQUEST_MAX / PAGE,
 	};
@@ -203,6 +341,9 @@ static void serve(const struct fuse_in_header *h)
 		store((const char *)(w + 1), w->offset, w->size);
 		enqueue(h, w->offset, w->size);
 		break;
+	case FUSE_FSYNC:
+		enqueue(h, 0, 0);
+		break;
 	case FUSE_FALLOCATE:
 		store(NULL, hole->offset, hole->length);
 		reply(h->unique, 0, NULL, 0);
@@ -210,7 +351,7 @@ static void serve(const struct fuse_in_header *h)
 	case FUSE_INTERRUPT:
 	case FUSE_FORGET:
 		break;
-	default: /* for FUSE_FSYNC and FUSE_FLUSH, the kernel takes this as success */
+	default: /* for FUSE_FLUSH, the kernel takes this as success */
 		reply(h->unique, -ENOSYS, NULL, 0);
 	}
 }
@@ -251,9 +392,7 @@ int main(int argc, char **argv)
 		const uint64_t ns = complete_due();
 		const struct timespec wait = { (time_t)(ns / SEC), (long)(ns % SEC) };
 
-		if (queued == QUEUE_MAX)
-			nanosleep(&wait, NULL);
-		else if (read(fuse, in, sizeof(in)) > 0)
+		if (read(fuse, in, sizeof(in)) > 0)
 			serve((const void *)in);
 		else if (errno == ENODEV) /* it was unmounted */
 			return 0;
