@@ -155,6 +155,49 @@ class Healthy(MoveTest):
             file.seek(-4, os.SEEK_END)
             self.assertEqual((file.read(), file.tell()), (b"\0end", 10 << 40))
 
+    def test_holes_cost_no_flushes(self):
+        self.text("lun", "add", "kvm", "huge", f"path={self.data}/huge.img", "size=200G")
+        self.text("lun", "offline", "--force", "huge")
+        with open(self.data / "huge.img", "r+b") as file:
+            for at in range(0, 200 << 30, 4 << 30):
+                os.pwrite(file.fileno(), b"x", at)
+        injector = Injector(self.dir / "faults")
+        self.environment = injector.environment
+        injector.arm(MODES["fail"], 1000, "fdatasync .part-")
+        start = time.monotonic()
+        self.assertTrue(self.start(f"huge={self.new}/huge.img")["complete"])
+        self.assertIn(injector.disarm(), range(1, 3 + int(time.monotonic() - start) // 10))  # a checkpoint is due every 10 s
+
+    def test_an_open_backup_keeps_its_overlay(self):
+        self.text("backup", "open", "--force", "job", "disk", "b")
+        self.assertEqual(self.recover(self.mapping), "moved moved moved")
+        self.assertEqual(self.states(), ["ready"] * 4)
+        self.assertIn(f"overlay: {self.data}/disk-backup.overlay", self.config.read_text())
+
+    def test_data_dir_follows_its_last_disk(self):
+        self.mount(self.new, "128M")
+        for name in "disk", "quorum", "second":
+            self.assertIn(f"data_dir: {self.data}\n", self.config.read_text())
+            self.recover(f"{name}={self.new}/disks/{name}.img")
+            soon(lambda: list(self.copies(self.new / "disks")))  # the next plan lists that file
+        self.assertIn(f"data_dir becomes {self.new}/disks", self.result["notes"])
+        shutil.rmtree(self.data)
+        self.text("backup", "open", "--force", "job", "disk", "b")
+        self.text("backup", "restore", "--force", "job", "second", "copy")
+        self.assertEqual(self.states(), ["ready"] * 5)
+
+    def test_old_snapshots_join_newer_ones(self):
+        """The schedule takes a snapshot at the new place before the administrator can copy the old ones."""
+        for name in "one", "two":
+            self.text("snapshot", "create", "disk", name)
+        self.text("lun", "offline", "--force", "disk")
+        self.recover(f"disk={self.new}/disk.img", "--hosts-restarted")
+        self.text("snapshot", "create", "disk", "three")
+        run("cp", "-a", self.data / "disk.img.snapshots", self.new)
+        self.stop()
+        self.start_daemon()
+        self.assertEqual(re.findall(r"\b(one|two|three)\b(?!\.)", self.text("snapshot", "list", "disk")), ["one", "two", "three"])
+
     def test_the_flush_of_the_copy_fails(self):
         injector = Injector(self.dir / "faults")
         self.environment = injector.environment

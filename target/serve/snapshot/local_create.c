@@ -232,7 +232,8 @@ static int begin(struct snapshot_member *m, struct snapshot_error *e)
 	err = catalog_lock(m->set, e);
 	if (err)
 		return err;
-	d->n.r.seq = c->n ? c->entries[c->n - 1].r.seq + 1 : 1;
+	/* Older snapshots that are copied into this directory later must sort first. */
+	d->n.r.seq = c->n ? c->entries[c->n - 1].r.seq + 1 : snapshot_new_id();
 	find_earlier_changes(c, m->job->rq.bases[m->index], d);
 	err = catalog_begin(m->set, &d->n, dry_run, e);
 	catalog_unlock(m->set);

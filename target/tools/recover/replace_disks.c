@@ -232,12 +232,57 @@ static void plan_disk(struct recover *r, json_t *lun)
 	}
 }
 
-/* data_dir follows a mapping, unless a disk in it still works. */
+/*
+ * The directory of the new files, if all of the plan's disks in data_dir leave its file system, and
+ * one becomes a file. Returns a new string, or NULL.
+ */
+static json_t *directory_of_departed(const struct recover *r)
+{
+	const struct config *c = r->old;
+	json_t *dir = NULL, *old_mount, *lun;
+	bool stays = is_below(PATH_IN(c->state_dir, ""), c->data_dir);
+	size_t i;
+
+	if (stays || !look_answers(c->data_dir, LOOK_REFUSE_MS))
+		return NULL;
+	old_mount = replace_mount_of(PATH_IN(c->data_dir, "disk"));
+	json_array_foreach(json_object_get(r->plan, "luns"), i, lun) {
+		const json_t *mount = json_object_get(lun, "mount");
+		char *parent;
+
+		if (!is_below(json_get_text(lun, "old_path"), c->data_dir))
+			continue;
+		stays |= !recover_gets_data(lun) || json_equal(mount, old_mount) ||
+			 is_below(json_get_text(lun, "path"), c->data_dir);
+		parent = path_dir(json_get_text(lun, "path"));
+		if (mount && !dir)
+			dir = json_text(parent);
+		free(parent);
+	}
+	json_decref(old_mount);
+	if (!stays)
+		return dir;
+	json_decref(dir);
+	return NULL;
+}
+
+/* A new string, or NULL if nothing suggests another data_dir. */
+static json_t *next_data_dir(struct recover *r)
+{
+	json_t *mapped = recover_map(r, r->old->data_dir);
+
+	if (mapped && strcmp(json_string_value(mapped), r->old->data_dir) != 0)
+		return mapped;
+	json_decref(mapped);
+	return directory_of_departed(r);
+}
+
+/* data_dir follows a mapping or its last disk, unless a disk in it still works. */
 static void plan_data_dir(struct recover *r)
 {
 	const struct config *c = r->old;
-	json_t *dir = recover_map(r, c->data_dir);
-	bool moves = dir && strcmp(json_string_value(dir), c->data_dir) != 0, devices = false;
+	json_t *dir = next_data_dir(r);
+	bool moves = dir, devices = false;
 
 	for (unsigned t = 0; t < c->ntargets; t++)
 		for (unsigned k = 0; k < c->targets[t].nluns; k++) {

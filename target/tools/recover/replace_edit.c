@@ -55,6 +55,8 @@ static void edit_data_dir(struct txn *t, const struct config *c, const char *dir
 				set_key(t, l->name, "path", l->path);
 			if (l->snapshots.dir)
 				set_key(t, l->name, "snapshots.dir", l->snapshots.dir);
+			if (l->overlay)
+				set_key(t, l->name, "overlay", l->overlay);
 			if (l->backing_dir)
 				set_key(t, l->name, "backing_dir", l->backing_dir);
 		}

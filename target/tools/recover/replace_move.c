@@ -45,6 +45,7 @@ struct move {
 	struct store to;
 	int claim;	   /* keeps a device from being mounted; or -1 */
 	uint64_t saved;	   /* d->copied at the last checkpoint */
+	uint64_t unsaved;  /* bytes since then, of which a hole in a file is one chunk at most */
 	time_t saved_at;   /* CLOCK_MONOTONIC */
 	bool store_failed; /* the error of the copy is one of the stored plan */
 };
@@ -292,6 +293,7 @@ static int checkpoint(struct move *m)
 	if (!err && !d->unopened && !d->source.broken)
 		err = rescue_forget(&d->source, m->saved, d->copied - m->saved);
 	m->saved = d->copied;
+	m->unsaved = 0;
 	m->saved_at = seconds_now();
 	return err;
 }
@@ -310,8 +312,9 @@ static int advance_copy(void *move, uint64_t end)
 	int err = 0;
 
 	assert(end > m->d->copied && end <= m->d->size);
+	m->unsaved += min_u64(end - m->d->copied, m->d->mount ? RESCUE_CHUNK : UINT64_MAX);
 	m->d->copied = end;
-	if (end - m->saved >= CHECKPOINT_BYTES || seconds_now() - m->saved_at >= CHECKPOINT_S)
+	if (m->unsaved >= CHECKPOINT_BYTES || seconds_now() - m->saved_at >= CHECKPOINT_S)
 		err = checkpoint(m);
 	return err ?: check_interrupted(m, end);
 }
