@@ -277,6 +277,13 @@ marked (+) below appear only on a terminal or with *--wide*.
 	snapshots. Problems are checked every 30 s, or every 5 s with notifications. The last 10,000 to
 	20,000 records are kept. A gateway adds the last 2,000 events of each other one that answers.
 
+	A change of the configuration has its author, and the old and new values. The author is the
+	user who ran *sudo*, or else the login of the session, as in the web console; or the API's
+	token. For an edit of the file, it is whoever ran *reload*. Root can give any name, so this
+	is no audit log. Secrets, CHAP and mail user names, commands and UUIDs are never shown. Edits that
+	a start or *upgrade* applies are not listed. A gateway that has missed several changes lists
+	them without an author.
+
 *history --load* [*--since* _TIME_] [*--until* _TIME_] [*--step* _DURATION_]
 	Shows the load of the last 24 hours, or of any period of the last week. LUN and HOST moved the most
 	bytes, USED is the space of file systems and pools, and GAP is time without measurements.

@@ -10,6 +10,7 @@
  *	id		16 random hexadecimal digits, which tell two histories apart
  *	text		YAML, with only the sections of config_shared_sections
  *	files		{NAME: TEXT}: what a single server keeps under that name in state_dir
+ *	by		optional: who made this generation, for the history
  *
  * Threads that share a document copy its values instead of taking references.
  *

@@ -47,6 +47,11 @@ class Calls(Fixture):
         for path in "/", "/v1", "/v2/status", "/v1/status/x", "/v1/disks/x/snapshots/s/clones", "/v1/disks/../status":
             self.assertEqual(self.request("GET", path)[0], 404, path)
 
+    def test_the_history_names_the_token(self):
+        self.create("d")
+        self.gives(200, "growDisk", {"size": 2 * M}, disk="d")
+        soon(lambda: ": change by token main: size from 1M to 2M" in self.cli("history"))
+
     def test_each_operation_twice(self):
         for name in openapi.OPERATIONS:
             disk = self.create("d")

@@ -203,7 +203,7 @@ class ClusterTest(CommandTest):
         document = self.document() | {"generation": 2, "id": "1" * 16} | members
         with self.ceph_locked():
             (self.ceph / "holdfast.hv").write_text(json.dumps(document))
-            (self.ceph / "holdfast.hv@cfg").write_text(f"1 2 {'1' * 16}")
+            (self.ceph / "holdfast.hv@cfg").write_text(f"1 {document['generation']} {'1' * 16}")
 
     def add_lun(self, gateway, name, *keys):
         gateway.text("lun", "add", "kvm", name, f"image={name}", "size=1M", f"ceph_conf={self.ceph}/all.conf", *keys)

@@ -23,6 +23,10 @@ class Guides(GuideTest):
         self.run_guide("troubleshooting", "repair")
         self.run_guide("troubleshooting", "result", wait=True)
 
+    def test_changes(self):
+        self.shell("holdfast host set hv1 iops=5000; SUDO_USER=alice holdfast host set hv1 iops=500")
+        self.run_guide("troubleshooting", "changes", wait=True)
+
     def test_a_renamed_host_keeps_its_secret(self):
         old, new = "iqn.1991-05.com.microsoft:hv1.example.com", "iqn.2026-11.com.example:a2"
         self.assertIn("host set HOST initiators=IQN", self.attempt(f"holdfast host script {new}").stdout)

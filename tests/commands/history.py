@@ -96,8 +96,8 @@ class History(TwoNetworks, CommandTest):
         (self.dir / "backups").mkdir()
         self.text("backup", "add", "nightly", "luns=disk", f"to={self.dir}/backups", "manual=on")
         soon(lambda: "backup" in self.events("config"))
-        self.assertEqual(re.findall("config +((?:host|backup|setting) .*)", self.text("history")),
-                         ["host c: add", 'host c: change ["iops"]', "host c: remove", "backup nightly: add"])
+        self.assertEqual(re.findall("config +((?:host|backup|setting) .*?) by ", self.text("history")),
+                         ["host c: add", "host c: change", "host c: remove", "backup nightly: add"])
 
     def test_failed_job(self):
         self.text("lun", "set", "disk", "snapshots.reserve=0", "snapshots.before=false")

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Part of call.h: requests, transactions and snapshot jobs of the daemon. */
+#include <stdio.h>
 #include <unistd.h>
 
 #include "target/tools/api/call.h"
@@ -14,8 +15,11 @@ static json_t *request(void *call, json_t *rq)
 {
 	const struct call *c = call;
 	struct txn_error e = { TXN_OK };
-	json_t *answer = txn_client_ask(c->daemon->control, rq, &e);
+	char author[sizeof("token ") + sizeof(c->token->name)];
+	json_t *answer;
 
+	(void)snprintf(author, sizeof(author), "token %s", c->token->name);
+	answer = txn_client_ask_as(c->daemon->control, rq, author, &e);
 	txn_error_free(&e);
 	/* After a restart. To the caller, `not_found` would mean that the disk is gone. */
 	if (txn_string_is(rq, "cmd", "snapshot job") &&

@@ -10,8 +10,12 @@
 
 /*
  * Sends the borrowed request on a new connection. Returns the answer as a new reference, or NULL.
+ * The history attributes a change of the configuration to the login behind this process.
  */
 json_t *txn_client_ask(const char *socket_path, json_t *rq, struct txn_error *e);
+/* The same on behalf of `author`, unless that is NULL. */
+json_t *txn_client_ask_as(const char *socket_path, json_t *rq, const char *author,
+			  struct txn_error *e);
 
 /* The steps of txn_client_ask(). These two return the connection, or -1. */
 int txn_client_connect(const char *socket_path, struct txn_error *e);
