@@ -239,10 +239,11 @@ restore() {
 	csv1=$(naa csv1)
 	on a 'dd if=/dev/zero of=/dev/csv1 bs=1M count=1 oflag=direct'
 	typed guide_shows restore versions
+	on s "$(guide host-access recovery-host; guide host-access recovery-target)"
 	typed guide_shows restore copy
 	on s "cmp -n 1M /hf/saved /srv/holdfast/csv1-old.img
 		$(guide snapshot-restore clone-remove)
-		$(guide snapshot-restore clone-forget)
+		$(guide host-access recovery-remove)
 		$(guide restore qemu | sed s,/srv/csv1-,/mnt/new/csv1-,); cmp -n 1M /hf/saved /mnt/new/csv1-recovered.img; rm /mnt/new/csv1-*"
 	on_hosts "NAA=$csv1; $(guide operate detach)"
 	typed guide_shows restore restore

@@ -45,7 +45,7 @@ guest a 'lvremove -qy vms/vm-100-disk-0; rm /xfs/report.txt /shared/vm-100.qcow2
 backups() { server_says 'find /srv/backup/{csv1,shared} -type f | sort | xargs cksum'; }
 before=$(backups)
 
-server "$(guide restore-vm host)"
+server "$(guide host-access recovery-host)"
 server_says "$(guide restore-vm open)" | guide_shows restore-vm open
 server_says "$(guide restore-vm close)" | guide_shows restore-vm close
 

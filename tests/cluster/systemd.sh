@@ -175,6 +175,7 @@ server "echo '127.0.0.1 nas' >>/etc/hosts
 	$admin_ssh
 	$(guide backups add)
 	$(guide backups verify)
+	$(guide host-access recovery-host; guide host-access recovery-target)
 	$(guide restore copy)
 	holdfast backup add local luns=csv1 to=/srv/local
 	holdfast backup run local

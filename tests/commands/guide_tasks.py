@@ -37,6 +37,10 @@ class TaskTest(GuideTest):
         with open(f"/srv/holdfast/{name}.img", "rb") as disk:
             self.assertEqual(disk.read(512), bytes([value]) * 512)
 
+    def add_recovery_host(self):
+        self.run_guide("host-access", "recovery-host")
+        self.run_guide("host-access", "recovery-target")
+
     def await_first_backup(self):
         soon(lambda: any(job["state"] == "ok" and not job["running"] for job in self.request(cmd="backup list")["jobs"]))
 
@@ -57,6 +61,7 @@ class Data(TaskTest):
         self.run_guide("restore", "versions")
         self.run_guide("restore", "restore")
         self.run_guide("restore", "check", exact=True)
+        self.add_recovery_host()
         self.run_guide("restore", "copy")
         for name in "csv1", "csv1-old":
             self.assert_value(name, 2)
@@ -101,10 +106,11 @@ class Data(TaskTest):
         self.write(1)
         self.run_guide("snapshots", "create")
         self.write(2)
+        self.add_recovery_host()
         self.run_guide("snapshot-restore", "clone")
         self.assert_value("csv1-old", 1)
         self.run_guide("snapshot-restore", "clone-remove")
-        self.run_guide("snapshot-restore", "clone-forget")
+        self.run_guide("host-access", "recovery-remove")
         self.run_guide("snapshot-restore", "rollback")
         self.run_guide("snapshot-restore", "check", exact=True)
         self.assert_value("csv1", 1)
