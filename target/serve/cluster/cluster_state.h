@@ -104,7 +104,6 @@ extern struct cluster_state {
 	uint16_t groups[GATEWAYS_MAX * LU_ACTIVE_MAX];
 	unsigned ngroups;
 	struct share *shares;
-	bool old_peer;	  /* a live gateway knows no groups of LUNs (lun_groups.h) */
 	struct row *rows; /* all of the table, as it was read last */
 	unsigned nrows;
 	char trouble[256]; /* see cluster_trouble() */

@@ -133,17 +133,11 @@ void group_round(void)
 	const struct rules *r = &cluster_state.rules; /* only this thread changes them */
 	static struct announced a;
 	char text[ANNOUNCE_MAX];
-	bool old = false;
 
-	for (unsigned i = 0; i < r->n; i++) {
-		const struct gateway *g = &r->peers[i].g;
-
-		old |= !cluster_announced(ANNOUNCE_GROUPS, g, a.avoided[i]) && g->id != r->id &&
-		       rules_live(r, g->name, g->id);
-	}
+	for (unsigned i = 0; i < r->n; i++)
+		cluster_announced(ANNOUNCE_GROUPS, &r->peers[i].g, a.avoided[i]);
 	takeovers_get(&a.checks);
 	pthread_mutex_lock(&cluster_state.lock);
-	cluster_state.old_peer = old;
 	for (struct share *s = cluster_state.shares; s; s = s->next)
 		lun_run(s, &a);
 	avoided_text(text);
