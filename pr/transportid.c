@@ -2,6 +2,8 @@
 /* iSCSI TransportIDs (SPC-4 7.6.4.6, tables 505 and 506). */
 #include "pr/transportid.h"
 
+#include "scsi/characters.h"
+
 enum {
 	FORMAT_DEVICE = 0, /* 00b: by iSCSI name */
 	FORMAT_PORT = 1,   /* 01b: by name and ISID */
@@ -31,17 +33,6 @@ static bool name_take(const uint8_t *p, size_t len, struct nexus *out)
 		out->initiator[i] = (char)ch;
 	}
 	return true;
-}
-
-static int hex_digit(uint8_t ch)
-{
-	if (ch >= '0' && ch <= '9')
-		return ch - '0';
-	if (ch >= 'a' && ch <= 'f')
-		return ch - 'a' + 10;
-	if (ch >= 'A' && ch <= 'F')
-		return ch - 'A' + 10;
-	return -1;
 }
 
 /* The ISID is a hexadecimal number. Some initiators leave out leading zeros. */

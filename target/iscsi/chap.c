@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "scsi/characters.h"
+
 static const struct {
 	uint8_t alg, len;
 	const char *name;
@@ -55,17 +57,6 @@ bool chap_digest(unsigned alg, uint8_t id, const char *secret, const uint8_t *ch
 	EVP_MD_CTX_free(ctx);
 	EVP_MD_free(md);
 	return ok;
-}
-
-static int hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
 }
 
 static int hex_decode(const char *s, uint8_t *buf, size_t cap)

@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "scsi/characters.h"
+
 #define SEC	    KEY_IN_SECURITY
 #define OPER	    KEY_IN_OPERATIONAL
 #define ANY	    (KEY_IN_SECURITY | KEY_IN_OPERATIONAL)
@@ -217,7 +219,7 @@ void params_init(struct iscsi_params *p)
 bool key_number(const char *value, uint32_t max, uint32_t *n)
 {
 	bool hex = value[0] == '0' && (value[1] == 'x' || value[1] == 'X');
-	uint32_t base = hex ? 16 : 10, digit;
+	const int base = hex ? 16 : 10;
 	uint64_t v = 0;
 
 	if (hex)
@@ -225,15 +227,11 @@ bool key_number(const char *value, uint32_t max, uint32_t *n)
 	if (!*value)
 		return false;
 	for (; *value; value++) {
-		if (*value >= '0' && *value <= '9')
-			digit = (uint32_t)(*value - '0');
-		else if (hex && *value >= 'a' && *value <= 'f')
-			digit = (uint32_t)(*value - 'a' + 10);
-		else if (hex && *value >= 'A' && *value <= 'F')
-			digit = (uint32_t)(*value - 'A' + 10);
-		else
+		const int digit = hex_digit(*value);
+
+		if (digit < 0 || digit >= base)
 			return false;
-		v = v * base + digit;
+		v = v * (unsigned)base + (unsigned)digit;
 		if (v > max)
 			return false;
 	}

@@ -4,6 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "scsi/characters.h"
+
 /* ASCII only, so that names do not depend on the locale. */
 static char lower(char c)
 {
@@ -15,56 +17,23 @@ static bool is_alnum(char c)
 	return (c >= '0' && c <= '9') || (lower(c) >= 'a' && lower(c) <= 'z');
 }
 
-static bool is_hex(char c)
-{
-	return (c >= '0' && c <= '9') || (lower(c) >= 'a' && lower(c) <= 'f');
-}
-
-/*
- * Returns the length of the valid UTF-8 sequence at s (2 to 4), or 0 (RFC 3629: no overlong forms,
- * no surrogates).
- */
-static unsigned utf8_len(const unsigned char *s)
-{
-	unsigned n = 0;
-
-	if (s[0] >= 0xc2 && s[0] <= 0xdf)
-		n = 2;
-	else if ((s[0] & 0xf0) == 0xe0)
-		n = 3;
-	else if (s[0] >= 0xf0 && s[0] <= 0xf4)
-		n = 4;
-	for (unsigned i = 1; i < n; i++)
-		if ((s[i] & 0xc0) != 0x80)
-			return 0;
-	if (n == 3 && ((s[0] == 0xe0 && s[1] < 0xa0) || (s[0] == 0xed && s[1] > 0x9f)))
-		return 0;
-	if (n == 4 && ((s[0] == 0xf0 && s[1] < 0x90) || (s[0] == 0xf4 && s[1] > 0x8f)))
-		return 0;
-	return n;
-}
-
 /*
  * iqn.: letters, digits, '-', '.', ':' and UTF-8 (RFC 7143 4.2.7.2). Commas and spaces would break
  * SCSI name strings.
  */
 static bool iqn_valid(const char *s)
 {
-	unsigned n;
+	const char *end = s + strlen(s);
 
 	if (!*s)
 		return false;
-	while (*s) {
-		if ((unsigned char)*s < 0x80) {
-			if (!is_alnum(*s) && !strchr("-.:_", *s))
-				return false;
-			s++;
-			continue;
-		}
-		n = utf8_len((const unsigned char *)s);
-		if (!n)
+	while (s < end) {
+		const int32_t c = utf8_next(&s, end);
+
+		if (c < 0)
 			return false;
-		s += n;
+		if (c < 0x80 && !is_alnum((char)c) && !strchr("-.:_", c))
+			return false;
 	}
 	return true;
 }
@@ -76,7 +45,7 @@ static bool hex_valid(const char *s, size_t len, size_t longer)
 	if (n != len && n != longer)
 		return false;
 	for (; *s; s++)
-		if (!is_hex(*s))
+		if (hex_digit(*s) < 0)
 			return false;
 	return true;
 }
