@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "scsi/calendar.h"
+
 static const char *name_at(const char *const *names, unsigned n, unsigned i)
 {
 	return i < n ? names[i] : NULL;
@@ -116,18 +118,10 @@ const char *witness_how_name(unsigned how)
 
 const char *witness_time_text(const struct witness_time *t, char *buf, size_t size)
 {
-	uint64_t s = t->utc_ms / 1000;
-	unsigned sec = (unsigned)(s % 86400);
-	/* Converts a day number to a date, in eras of 400 years that begin on 1 March. */
-	uint64_t z = s / 86400 + 719468, era = z / 146097;
-	unsigned doe = (unsigned)(z % 146097);
-	unsigned yoe = (doe - doe / 1460 + doe / 36524 - doe / 146096) / 365;
-	unsigned doy = doe - (365 * yoe + yoe / 4 - yoe / 100);
-	unsigned mp = (5 * doy + 2) / 153, day = doy - (153 * mp + 2) / 5 + 1;
-	unsigned month = mp < 10 ? mp + 3 : mp - 9;
+	const struct utc_date date = utc_date_of(t->utc_ms / 1000);
 
-	snprintf(buf, size, "%04" PRIu64 "-%02u-%02u %02u:%02u:%02u UTC",
-		 yoe + era * 400 + (month <= 2), month, day, sec / 3600, sec / 60 % 60, sec % 60);
+	snprintf(buf, size, "%04" PRIu64 "-%02u-%02u %02u:%02u:%02u UTC", date.year, date.month,
+		 date.day, date.hour, date.minute, date.second);
 	return buf;
 }
 
