@@ -83,20 +83,10 @@ static int hex_decode(const char *s, uint8_t *buf, size_t cap)
 	return (int)n;
 }
 
-static int base64_digit(char c)
-{
-	static const char digits[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-	const char *at = c ? strchr(digits, c) : NULL;
-
-	return at ? (int)(at - digits) : -1;
-}
-
 /* RFC 4648 section 4: groups of four, '=' only at the end, and unused bits are zero. */
 static int base64_decode(const char *s, uint8_t *buf, size_t cap)
 {
 	size_t len = strlen(s), pad = 0, n;
-	uint32_t bits = 0;
 
 	if (!len || len % 4)
 		return -1;
@@ -105,23 +95,17 @@ static int base64_decode(const char *s, uint8_t *buf, size_t cap)
 	n = len / 4 * 3 - pad;
 	if (n > cap)
 		return -1;
-	for (size_t i = 0; i < len; i++) {
-		int d = i >= len - pad ? 0 : base64_digit(s[i]);
+	/* libcrypto accepts more, so each group must also be the encoding of its bytes. */
+	for (size_t at = 0; at < n; at += 3, s += 4) {
+		const size_t count = n - at < 3 ? n - at : 3;
+		uint8_t bytes[3] = { 0 }, group[5];
 
-		if (d < 0)
+		if (EVP_DecodeBlock(bytes, (const uint8_t *)s, 4) < 0)
 			return -1;
-		bits = bits << 6 | (uint32_t)d;
-		if (i % 4 != 3)
-			continue;
-		for (size_t j = 0; j < 3; j++) {
-			uint8_t byte = (uint8_t)(bits >> (16 - 8 * j));
-
-			if (i / 4 * 3 + j < n)
-				buf[i / 4 * 3 + j] = byte;
-			else if (byte)
-				return -1;
-		}
-		bits = 0;
+		EVP_EncodeBlock(group, bytes, (int)count);
+		if (memcmp(group, s, 4) != 0)
+			return -1;
+		memcpy(buf + at, bytes, count);
 	}
 	return (int)n;
 }
