@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "backends/filter/filter.h"
 #include "scsi/limits.h"
@@ -63,21 +64,6 @@ static void check_close(struct backend *be)
 	free(c);
 }
 
-/* FNV-1a, eight bytes at a time. */
-static uint64_t data_sum(const void *data, uint64_t len)
-{
-	uint64_t sum = 0xcbf29ce484222325u, word;
-	const char *p = data;
-
-	for (; len >= 8; p += 8, len -= 8) {
-		memcpy(&word, p, 8);
-		sum = (sum ^ word) * 0x100000001b3u;
-	}
-	for (; len; p++, len--)
-		sum = (sum ^ (unsigned char)*p) * 0x100000001b3u;
-	return sum;
-}
-
 static void check_fail(const struct io_req *io, const char *what)
 {
 	fprintf(stderr, "check: %s: %s off=%llu len=%llu\n", what, io_op_name(io->op),
@@ -117,7 +103,7 @@ static void check_done(struct io_req *io)
 	struct check *c = f->be->priv;
 	struct check_io *w = f->p;
 
-	if (io->op == IO_WRITE && data_sum(io->buf, io->len) != w->sum)
+	if (io->op == IO_WRITE && XXH3_64bits(io->buf, io->len) != w->sum)
 		check_fail(io, "the buffer changed during a write");
 	if (io->result || !c->verify || !io_changes_medium(io->op) || io->len > IO_UNIT_MAX ||
 	    (io->op == IO_DISCARD && f->be->caps.discard_is_hint)) {
@@ -151,7 +137,7 @@ static void check_submit(struct backend *be, struct io_req *io)
 		abort();
 	atomic_fetch_add(&c->under_way, 1);
 	if (io->op == IO_WRITE)
-		w->sum = data_sum(io->buf, io->len);
+		w->sum = XXH3_64bits(io->buf, io->len);
 	f->io.flags &= ~(uint32_t)IO_F_ATOMIC;
 	filter_io_down(f);
 }

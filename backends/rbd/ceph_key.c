@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "target/runtime/base/fnv.h"
+
 enum { LINE_MAX_BYTES = 1024 };
 
 /* A key is the base64 of a 12-byte header, which begins with its le16 type, and of its secret. */
@@ -16,18 +18,15 @@ struct keys {
 	bool has_aes256k; /* for any user */
 };
 
-/* Notes the first word, which may be quoted or followed by a comment. The hash is FNV-1a. */
+/* Notes the first word, which may be quoted or followed by a comment. */
 static void key_note(struct keys *keys, const char *text, bool own)
 {
-	uint64_t hash = UINT64_C(14695981039346656037);
 	size_t len;
 
 	text += strspn(text, " \t\"'");
 	len = strcspn(text, " \t\r\n\"'#;");
-	for (size_t i = 0; i < len; i++)
-		hash = (hash ^ (uint8_t)text[i]) * UINT64_C(1099511628211);
 	if (own)
-		keys->hash = len ? hash : 0;
+		keys->hash = len ? fnv64_bytes(FNV64_START, text, len) : 0;
 	keys->has_aes256k |=
 		len == AES256K_LEN && !strncmp(text, AES256K_PREFIX, strlen(AES256K_PREFIX));
 }

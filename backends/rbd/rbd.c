@@ -4,6 +4,8 @@
 
 #include "backends/rbd/rbd.h"
 
+#include "target/runtime/base/fnv.h"
+
 static ssize_t image_mark_get(struct backend *be, char *text, size_t size, uint64_t *id)
 {
 	const struct image *m = be->priv;
@@ -12,10 +14,7 @@ static ssize_t image_mark_get(struct backend *be, char *text, size_t size, uint6
 
 	if (r < 0)
 		return r;
-	/* FNV-1a. */
-	*id = UINT64_C(14695981039346656037);
-	for (const char *p = name; *p; p++)
-		*id = (*id ^ (uint8_t)*p) * UINT64_C(1099511628211);
+	*id = fnv64_text(FNV64_START, name);
 	r = m->ceph->rbd_metadata_get(m->image, MARK_KEY, text, &size);
 	if (r < 0)
 		return r == -ENOENT	 ? -ENODATA

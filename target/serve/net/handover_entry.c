@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "target/runtime/base/fnv.h"
+
 enum {
 	LUN_READONLY = 1,
 	LUN_READONLY_DISK = 2,
@@ -171,10 +173,10 @@ bool saved_response_next(struct rcur *c, struct saved_response *r)
 
 uint32_t saved_ports(const struct scsi_target *t)
 {
-	uint32_t sum = 2166136261U; /* FNV-1a */
+	uint32_t sum = FNV32_START;
 
 	for (unsigned i = 0; i < t->ntpgts; i++)
-		sum = (sum ^ t->tpgts[i]) * 16777619U;
+		sum = fnv32_step(sum, t->tpgts[i]);
 	return sum;
 }
 
