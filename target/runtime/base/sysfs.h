@@ -10,6 +10,12 @@
 #include <sys/sysmacros.h>
 #include <sys/types.h>
 
+/*
+ * With MAJOR:MINOR, udev's record of a block device. sd-device cannot read it for us, because it
+ * accepts only the real /sys, which tests and HOLDFAST_SYSFS replace.
+ */
+#define UDEV_RECORD "/run/udev/data/b"
+
 enum { SYSFS_PATH_MAX = 128 + NAME_MAX };
 
 /* Writes the rest of the first line that begins with prefix. False: it is missing or empty. */
