@@ -3,8 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,17 +11,10 @@
 #include <unistd.h>
 
 #include "scsi/limits.h"
-#include "target/runtime/base/deadline.h"
-#include "target/runtime/base/job.h"
 #include "target/runtime/base/spawn.h"
 #include "target/runtime/base/write_all.h"
 
-enum {
-	/* How late the exit is noticed if a background process keeps the pipes open. */
-	POLL_MS = 10,
-	CLOSED_POLL_MS = 1, /* both pipes are closed, so the exit is near; writes may be paused */
-	VARIABLES = 5,
-};
+enum { VARIABLES = 5 };
 
 /* A pipe from the command, of which only the last line that is not empty is kept. */
 struct output {
@@ -162,41 +153,27 @@ static int spawn(const struct shell_command *c, int in, int out, int err, pid_t 
 	return r;
 }
 
-static void reap(void *pid)
+static void read_both(void *outputs)
 {
-	while (waitpid(*(pid_t *)pid, NULL, 0) < 0 && errno == EINTR)
-		;
-	free(pid);
-}
+	struct output *out = outputs;
 
-void command_kill(pid_t pid)
-{
-	pid_t *copy = malloc(sizeof(*copy));
-
-	kill(-pid, SIGKILL);
-	if (copy)
-		*copy = pid;
-	if (copy && job_spawn(JOB_REAP, reap, copy))
-		free(copy);
+	output_read(&out[0]);
+	output_read(&out[1]);
 }
 
 static int await_exit(const struct shell_command *c, pid_t pid, struct output out[2], int *status)
 {
-	const uint64_t deadline = monotonic_ms() + c->timeout_ms;
+	const struct spawn_wait wait = { .timeout_ms = c->timeout_ms,
+					 .cancel = c->cancel,
+					 .pipes = { &out[0].fds[0], &out[1].fds[0] },
+					 .read_pipes = read_both,
+					 .arg = out };
+	const int err = spawn_await(pid, &wait, status);
 
-	while (waitpid(pid, status, WNOHANG) != pid) {
-		struct pollfd fds[2] = { { out[0].fds[0], POLLIN, 0 },
-					 { out[1].fds[0], POLLIN, 0 } };
-		const bool cancelled = c->cancel && atomic_load(c->cancel);
-
-		if (cancelled || monotonic_ms() >= deadline) {
-			command_kill(pid);
-			return cancelled ? -ECANCELED : -ETIMEDOUT;
-		}
-		poll(fds, 2, fds[0].fd < 0 && fds[1].fd < 0 ? CLOSED_POLL_MS : POLL_MS);
-		output_read(&out[0]);
-		output_read(&out[1]);
-	}
+	if (err == -ETIMEDOUT || err == -ECANCELED)
+		spawn_kill_group(pid);
+	if (err)
+		return err;
 	/* At most what a pipe holds: a background process might write for ever. */
 	for (unsigned i = 0; i < 2; i++)
 		for (unsigned reads = 0; reads < 16 && output_read(&out[i]); reads++)

@@ -44,10 +44,4 @@ int shell_command_run(struct shell_command *c, struct snapshot_error *e);
  */
 int command_spawn(char *const argv[], char *const env[], const int fds[3], pid_t *pid);
 
-/*
- * Kills a child that leads a process group, and reaps it on another thread: a killed process may
- * stay in the kernel for as long as its disk hangs.
- */
-void command_kill(pid_t pid);
-
 #endif

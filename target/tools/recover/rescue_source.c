@@ -12,13 +12,13 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "target/runtime/base/min.h"
+#include "target/runtime/base/spawn.h"
 #include "target/tools/recover/rescue.h"
 
-enum { POLL_MS = 100, EXIT_POLL_US = 500, EXIT_POLLS_MAX = 6000 };
+enum { POLL_MS = 100, EXIT_MS = 3000 };
 
 /* A request, and with the results its answer. */
 struct call {
@@ -232,8 +232,7 @@ void rescue_close(struct rescue_source *s)
 	if (s->pid > 0) {
 		kill(s->pid, SIGKILL);
 		/* Its close of the source can hang, too. */
-		for (unsigned i = 0; i < EXIT_POLLS_MAX && !waitpid(s->pid, NULL, WNOHANG); i++)
-			usleep(EXIT_POLL_US);
+		spawn_await(s->pid, &(struct spawn_wait){ .timeout_ms = EXIT_MS }, NULL);
 	}
 	if (s->data)
 		munmap(s->data, RESCUE_CHUNK);
