@@ -7,7 +7,9 @@
 #define TARGET_REPOSITORY_CLIENT_H
 
 #include <limits.h>
+#include <sys/types.h>
 
+#include "target/backup/repository/link.h"
 #include "target/config/config_backup.h"
 
 /* A key that a gateway had before it got the shared one. Destinations may still know only it. */
@@ -33,6 +35,13 @@ struct client_command {
  * NULL, ssh uses the caller's own settings, and may prompt on the terminal.
  */
 void client_command(struct client_command *c, const char *to, const char *key_dir);
+/*
+ * Starts the child. Returns the socket for a struct link, or -errno. *errors is a file with the
+ * child's messages; the caller closes both. detached: as command_spawn(), so that it cannot prompt.
+ */
+int client_start(const struct client_command *c, bool detached, pid_t *pid, int *errors);
+/* The first request (serve.h). */
+json_t *client_hello(const char *directory, bool write);
 /* "-TAG", which ends the name of the key for a directory. */
 void client_key_tag(const char *directory, char tag[CLIENT_TAG_SIZE]);
 /* The end of the child's messages in the file fd, as one printable line. */
