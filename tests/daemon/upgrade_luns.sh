@@ -185,7 +185,7 @@ done
 end_daemon
 
 # ---- edits of the configuration, and files that were changed -------------------------------------
-# Version 0.3.0 hands over with edits that are refused today.
+# The previous release may hand over with edits that this one refuses.
 export UPGRADE_UNCHECKED=1
 # shellcheck disable=SC2034 # cli_lib.sh reads it
 holdfastd=$B/tests/daemon/holdfastd-steps

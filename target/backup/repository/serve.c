@@ -25,7 +25,7 @@
 
 enum { POSTPONED_MAX = 12 }; /* expired versions that may stay without a warning */
 
-/* A LUN stays locked from "begin" on: older daemons commit all of a job's together. */
+/* A LUN stays locked from "begin" until the connection ends, which may add to several LUNs. */
 struct writer {
 	struct versions versions;
 	json_t *finished; /* the answer to "finish"; NULL before that, and after the commit */
