@@ -71,13 +71,23 @@ say "lvremove returns the volume's space"
 on b "$(guide proxmox-libvirt remove)"
 expect "MiB returned, rounded" $(((used - $(disk_used holdfast/vms) + M / 2) / M)) 16
 
-say "a rate limit makes sanlock's renewals fail"
+say "sanlock renews its lease under a rate limit, behind 14 s of reads"
 on b 'lvcreate -qn busy -L 64M vms'
 server 'holdfast lun set vms bandwidth=1M'
-on b ': >/var/log/sanlock.log
-	starves() { grep "renewal error" /var/log/sanlock.log; }
-	until starves; do dd if=/dev/vms/busy of=/dev/null bs=48M count=1 iflag=direct status=none; done &
-	wait_for starves'
+on b 'renewals() { sanlock client renewal -s lvm_vms; }
+	renewed() { [ "$(renewals | tail -n 1)" != "$last" ]; }
+	next_renewal() { last=$(renewals | tail -n 1); wait_for renewed; }
+	next_renewal
+	: >/var/log/sanlock.log
+	touch /run/reading
+	for part in $(seq 14); do
+		while [ -e /run/reading ]; do dd if=/dev/vms/busy of=/dev/null bs=1M skip=$((2 * part)) count=1 iflag=direct status=none; done &
+	done
+	next_renewal
+	next_renewal
+	rm /run/reading
+	renewals
+	fails grep "renewal error" /var/log/sanlock.log'
 server 'holdfast lun set vms bandwidth='
 on b 'wait_for fails pgrep -x dd'
 

@@ -393,6 +393,128 @@ CASE(head_of_queue_goes_first)
 	expect_answer("the last write", queued[19], SAM_GOOD, turn(20));
 }
 
+/* ---- heartbeats ---- */
+
+enum { LEASE_AREA = 1024, LEASE_BLOCK = LEASE_AREA + 5, LEASE_PART = 1024 };
+
+/* As sanlock on a host that splits its read of 1 MiB. Returns how long the renewal took. */
+static uint64_t renew_lease(struct client *c)
+{
+	const uint64_t began = sim_now;
+	struct request *part = send_read(c, 0, LEASE_AREA, LEASE_PART);
+
+	expect_good(send_read(c, 0, LEASE_AREA + LEASE_PART, LEASE_PART));
+	expect_good(part);
+	expect_good(send_write(c, 0, LEASE_BLOCK, 1, 0x33));
+	return sim_now - began;
+}
+
+/* Before each renewal, the host queues 12 s of other commands. None of them is refused. */
+static void expect_renewals(struct setup s, bool write, uint16_t blocks, unsigned per_second,
+			    uint64_t most)
+{
+	const unsigned n = 12 * per_second;
+	struct client *a;
+
+	s.blocks = 1 << 15;
+	server_start(s);
+	a = client_login("a", 1, LUNS);
+	renew_lease(a);
+	renew_lease(a);
+	for (unsigned round = 0; round < 3; round++) {
+		for (uint32_t i = 0, lba = CASE_BLOCKS / 2; i < n; i++, lba += blocks)
+			queued[i] = write ? send_write(a, 0, lba, blocks, 1)
+					  : send_read(a, 0, lba, blocks);
+		sim_run_on(SLOT);
+		expect_time("a renewal", renew_lease(a), 0, most + JITTER);
+		for (unsigned i = 0; i < n; i++)
+			expect_good(queued[i]);
+	}
+}
+
+CASE(lease_renewal_passes_short_writes)
+{
+	expect_renewals((struct setup){ .lun = { "iops: 10" } }, true, 8, 10, 3 * SLOT);
+}
+
+CASE(lease_renewal_passes_reads_of_its_length)
+{
+	expect_renewals((struct setup){ HOST_A("bandwidth: 1M"), { "bandwidth: 2M" } }, false,
+			LEASE_PART, 2, 1500 * MS);
+}
+
+/* It needs no history, and is not refused with the others. */
+CASE(first_heartbeat_passes_a_full_queue)
+{
+	struct request *heartbeat;
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	queue_writes(a, 60);
+	EXPECT(queued[59]->status == SAM_TASK_SET_FULL);
+	heartbeat = send_write(a, 0, LEASE_BLOCK, 1, 0x33);
+	expect_answer("the heartbeat", heartbeat, SAM_GOOD, queued[0]->sent_at + turn(1) - sim_now);
+	expect_answer("the last write that was accepted", queued[51], SAM_GOOD, turn(52));
+}
+
+CASE(known_heartbeat_passes_commands_of_its_length)
+{
+	struct request *heartbeat, *last = NULL;
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	expect_good(send_write(a, 0, LEASE_BLOCK, 1, 0x33));
+	for (unsigned i = 0; i < 40; i++)
+		last = send_write(a, 0, i, 1, 0x11);
+	heartbeat = send_write(a, 0, LEASE_BLOCK, 1, 0x44);
+	expect_good(heartbeat);
+	expect_time("the heartbeat", heartbeat->done_at - heartbeat->sent_at, 0, 2 * SLOT);
+	expect_good(last);
+}
+
+CASE(heartbeat_does_not_pass_a_write_to_its_block)
+{
+	struct request *small;
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	queue_writes(a, 40);
+	small = send_write(a, 0, 8ULL * 20, 1, 0x33);
+	expect_answer("the small write", small, SAM_GOOD, queued[0]->sent_at + turn(21) - sim_now);
+	expect_good(queued[39]);
+	EXPECT(disk_block(0, 8ULL * 20)[0] == 0x33);
+}
+
+/* Eight at a time repeat one block, for as long as the 40 writes wait. */
+CASE(false_heartbeats_keep_the_limit_and_starve_nobody)
+{
+	struct request *reads[8];
+	unsigned good = 0;
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	queue_writes(a, 40);
+	for (unsigned i = 0; i < 8; i++)
+		reads[i] = send_read(a, 0, LEASE_BLOCK, 1);
+	while (!queued[39]->done_at) {
+		sim_run_on(10 * MS);
+		for (unsigned i = 0; i < 8; i++) {
+			if (!reads[i]->done_at)
+				continue;
+			good += reads[i]->status == SAM_GOOD;
+			reads[i] = send_read(a, 0, LEASE_BLOCK, 1);
+		}
+	}
+	expect_count("reads that passed", good, 20, 2 * 40);
+	expect_answer("the last write", queued[39], SAM_GOOD, turn(39 + good));
+}
+
+/* ---- fences and stale writes ---- */
+
 /* The fenced host's writes end within `ns`, without waiting for their turns, and change nothing. */
 static void fence_queued_writes(enum pr_action action, uint64_t ns)
 {

@@ -4,24 +4,39 @@
 
 #include "scsi/medium.h"
 #include "scsi/ua.h"
+#include "target/runtime/base/min.h"
 #include "target/runtime/base/mutate.h"
 #include "target/iscsi/access.h"
+#include "target/serve/lu/cmd_range.h"
 #include "target/serve/net/pace.h"
 #include "target/serve/net/session.h"
 #include "target/serve/net/device_check.h"
+#include "target/serve/qos/heartbeat.h"
 
 enum {
 	/*
 	 * Hosts give up a command after 30 s or more. If those that wait need longer than this,
 	 * further ones get TASK SET FULL: a host then keeps them in its own queue, and sends fewer
 	 * at a time. A session that uses only one LUN may be a disk of QEMU, which pauses a guest
-	 * at that status (lun_share()), so it gets it later.
+	 * at that status (lun_share()), so it gets it later. So does a session that has written a
+	 * heartbeat within LEASE_MS, because the next one cannot pass the host's own queue.
 	 */
 	WAIT_MS = 5000,
 	WAIT_ALONE_MS = 15000,
 	/* The same for those that wait already, if the limit was lowered meanwhile. */
 	OVERDUE_MS = 20000,
-	LOOK_US = 100000, /* look at least so often whether the limits have changed */
+	LEASE_MS = 120000,
+	/* A heartbeat passes a queue that needs longer than this, but no command that is this old. */
+	PASS_FROM_MS = 500,
+	PASS_UNTIL_MS = 17000,
+	/*
+	 * A pass adds PASS_COST to a debt, and each command that starts pays 1. So about half of the
+	 * turns are left for the others, however many commands look like heartbeats.
+	 */
+	PASS_COST = 2,
+	PASS_DEBT_MAX = 20 * PASS_COST,
+	SMALL_BYTES = 4096, /* shorter commands are rare among the I/O of VMs */
+	LOOK_US = 100000,   /* look at least so often whether the limits have changed */
 	/* VERIFY may cover the whole disk. Then it counts as this. */
 	BYTES_MAX = SCSI_MIGRATED_XFER_MAX,
 	OPCODE_WRITE_SAME_10 = 0x41,
@@ -38,6 +53,11 @@ struct pace {
 	enum lu_limit by;	     /* whom the first one waits for */
 	uint64_t queued[RATE_KINDS]; /* what all of them cost */
 	struct timer timer;
+	unsigned length;		   /* of the queue */
+	unsigned pass_debt;		   /* see PASS_COST */
+	const struct task *passed;	   /* the last one that passed, while it waits; or NULL */
+	uint64_t lease_until_ms;	   /* see LEASE_MS */
+	struct heartbeat_history *history; /* NULL before the first command of one block */
 };
 
 /* ---- what a command costs ------------------------------------------------------------------- */
@@ -54,7 +74,7 @@ static bool writes_zeroes(const struct task *t, uint32_t block_size)
 }
 
 /* False: t reads and changes no data, or ends at once with an error. Then no limit concerns it. */
-static bool cost_of(const struct task *t, uint64_t cost[RATE_KINDS])
+static bool cost_of(const struct task *t, uint64_t cost[RATE_KINDS], struct block_access *access)
 {
 	const struct lu_value *v = &t->cmd.gate->view->value->v;
 	const struct gate *g = &t->cmd.gate->g;
@@ -69,10 +89,13 @@ static bool cost_of(const struct task *t, uint64_t cost[RATE_KINDS])
 		return false;
 	cost[RATE_COMMANDS] = 1;
 	cost[RATE_BYTES] = 0;
+	*access = (struct block_access){ .writes = c.op->flags & OP_WRITE };
 	if (!(c.op->flags & OP_BLOCK)) /* UNMAP */
 		return true;
 	if (!medium_span(&c, v))
 		return false;
+	access->lba = c.lba;
+	access->blocks = c.nblocks;
 	bytes = c.nblocks * v->block_size;
 	if (c.cdb[0] != OPCODE_WRITE_SAME_10 && c.cdb[0] != OPCODE_WRITE_SAME_16)
 		cost[RATE_BYTES] = bytes < BYTES_MAX ? bytes : BYTES_MAX;
@@ -146,8 +169,13 @@ static void dequeue(struct pace *p, struct task *t)
 	cds_list_del_init(&t->cmd.wait);
 	for (unsigned k = 0; k < RATE_KINDS; k++)
 		p->queued[k] -= t->cost[k];
+	p->length--;
+	p->pass_debt -= p->pass_debt > 0;
+	if (t == p->passed)
+		p->passed = NULL;
 	if (!cds_list_empty(&p->queue))
 		return;
+	p->pass_debt = 0;
 	rate_client_rest(&p->limits);
 	timer_cancel(&p->timer);
 }
@@ -185,8 +213,10 @@ static void pace_start(struct pace *p, bool all)
 	keep_up(p);
 	while ((t = first(p))) {
 		uint64_t held = reactor_now() - t->held_ns, now[RATE_KINDS];
+		struct block_access access;
 		/* It may have lost its reservation meanwhile: then it ends without any I/O. */
-		bool costs = !all && cost_of(t, now), overdue = held > OVERDUE_MS * 1000000ull;
+		bool costs = !all && cost_of(t, now, &access),
+		     overdue = held > OVERDUE_MS * 1000000ull;
 		uint64_t ns = costs && !overdue ? pay(p, t->cost) : 0;
 
 		if (ns) {
@@ -231,37 +261,108 @@ void pace_forget(struct task *t)
 	dequeue(p, t);
 }
 
+/* How long the commands that wait will take. */
+static uint64_t backlog_ms(const struct pace *p)
+{
+	return max_u64(rate_ms(&p->limits.hands[LU_LIMIT_HOST], p->queued),
+		       rate_ms(&p->limits.hands[LU_LIMIT_LUN], p->queued));
+}
+
+/* ---- heartbeats ----------------------------------------------------------------------------- */
+
+/* Without memory there is no history. */
+static void remember(struct pace *p, const struct task *t, struct block_access access)
+{
+	if (access.blocks != 1)
+		return;
+	if (!p->history)
+		p->history = calloc(1, sizeof(*p->history));
+	if (!p->history)
+		return;
+	/* With blocks of 4 KiB, the search would slow down all small writes. */
+	if (access.writes && (t->cost[RATE_BYTES] < SMALL_BYTES || backlog_ms(p) > PASS_FROM_MS) &&
+	    heartbeat_matches(p->history, access))
+		p->lease_until_ms = reactor_now_ms() + LEASE_MS;
+	heartbeat_note(p->history, access);
+}
+
+/* Whether t goes before the commands that wait. It pays the limits like them. */
+static bool may_pass(const struct pace *p, const struct task *t, struct block_access access)
+{
+	const bool is_small = access.blocks && t->cost[RATE_BYTES] < SMALL_BYTES;
+	const bool others_are_small = p->queued[RATE_BYTES] < (uint64_t)p->length * SMALL_BYTES / 2;
+
+	if (backlog_ms(p) <= PASS_FROM_MS || p->pass_debt >= PASS_DEBT_MAX)
+		return false;
+	if (p->history && heartbeat_matches(p->history, access))
+		return true;
+	/* It may be the first heartbeat. Half of the passes are kept for the known ones. */
+	return is_small && !others_are_small && p->pass_debt < PASS_DEBT_MAX / 2;
+}
+
+static bool changes_same_blocks(const struct task *a, const struct task *b)
+{
+	const struct lu_value *v = &a->cmd.gate->view->value->v;
+	struct span x, y;
+
+	return cmd_range_expected(&x, &a->cmd.scsi, a->out.got, v) &&
+	       cmd_range_expected(&y, &b->cmd.scsi, b->out.got, v) && x.off < y.off + y.len &&
+	       y.off < x.off + x.len;
+}
+
+/* Returns the entry of the queue that t follows when it has passed all that it may. */
+static struct cds_list_head *pass(struct pace *p, const struct task *t)
+{
+	const struct task *previous = p->passed;
+	struct task *other;
+
+	p->passed = t;
+	p->pass_debt += PASS_COST;
+	cds_list_for_each_entry_reverse(other, &p->queue, cmd.wait) {
+		const bool is_old = reactor_now() - other->held_ns > PASS_UNTIL_MS * 1000000ull;
+		const bool is_urgent =
+			other == previous || other->cmd.scsi.attr == ATTR_HEAD_OF_QUEUE;
+
+		if (is_old || is_urgent || changes_same_blocks(t, other))
+			return &other->cmd.wait;
+	}
+	return &p->queue;
+}
+
+/* ---- who is accepted ------------------------------------------------------------------------ */
+
 /*
  * Whether t has to stay in its host's queue. A session that uses several LUNs also needs room for
  * commands to the others.
  */
-static bool too_many(const struct pace *p, const struct task *t)
+static bool too_many(const struct pace *p, const struct task *t, bool passes)
 {
 	const struct session *s = t->session;
-	uint64_t most = s->nsets > 1 ? WAIT_MS : WAIT_ALONE_MS;
+	const bool has_lease = reactor_now_ms() < p->lease_until_ms;
+	uint64_t most = s->nsets > 1 && !has_lease ? WAIT_MS : WAIT_ALONE_MS;
 
 	if (s->nsets > 1 && s->inuse > session_lun_window(s))
 		return true;
-	for (unsigned i = 0; i < LU_LIMITS; i++)
-		if (rate_ms(&p->limits.hands[i], p->queued) > most)
-			return true;
-	return false;
+	return !passes && backlog_ms(p) > most;
 }
 
-static void enqueue(struct pace *p, struct task *t)
+static void enqueue(struct pace *p, struct task *t, bool passes)
 {
+	struct cds_list_head *after = p->queue.prev;
+
 	t->paced = true;
 	t->held_ns = reactor_now();
 	for (unsigned k = 0; k < RATE_KINDS; k++)
 		p->queued[k] += t->cost[k];
+	p->length++;
 	task_watch(t);
-	if (t->cmd.scsi.attr != ATTR_HEAD_OF_QUEUE) {
-		cds_list_add_tail(&t->cmd.wait, &p->queue);
-		return;
-	}
-	if (first(p))
+	if (t->cmd.scsi.attr == ATTR_HEAD_OF_QUEUE)
+		after = &p->queue;
+	else if (passes)
+		after = pass(p, t);
+	if (after == &p->queue && first(p))
 		unpay(p);
-	cds_list_add(&t->cmd.wait, &p->queue);
+	cds_list_add(&t->cmd.wait, after);
 }
 
 /* ---- life ----------------------------------------------------------------------------------- */
@@ -272,6 +373,7 @@ void pace_free(struct pace *p)
 		return;
 	timer_cancel(&p->timer);
 	rate_client_leave(&p->limits);
+	free(p->history);
 	free(p);
 }
 
@@ -292,7 +394,9 @@ bool pace_holds(struct task *t)
 {
 	struct task_set *ts = t->set;
 	struct pace *p = ts->pace;
+	struct block_access access;
 	uint64_t ns;
+	bool passes;
 
 	if (ts->gate.witness)
 		return false;
@@ -302,18 +406,22 @@ bool pace_holds(struct task *t)
 		keep_up(p);
 	/* Without memory it is not limited. */
 	if (!p || (!rate_on(p->limits.host) && !rate_on(&ts->gate.view->lu->rate)) ||
-	    !cost_of(t, t->cost))
+	    !cost_of(t, t->cost, &access))
 		return false;
 	if (!first(p)) {
+		remember(p, t, access);
 		ns = pay(p, t->cost);
 		if (!ns)
 			return false;
-		enqueue(p, t);
+		enqueue(p, t, false);
 		wait_for(p, ns);
 		return true;
 	}
-	if (!too_many(p, t)) {
-		enqueue(p, t);
+	passes = may_pass(p, t, access);
+	if (!too_many(p, t, passes)) {
+		/* Not before, because the repeat of a refused command is no heartbeat. */
+		remember(p, t, access);
+		enqueue(p, t, passes);
 		if (t == first(p))
 			wait_for(p, 0);
 		return true;
