@@ -514,6 +514,13 @@ struct backend_sync backend_sync_sample(struct backend *be)
 	return be->ops->sync_sample ? be->ops->sync_sample(be) : (struct backend_sync){ 0 };
 }
 
+void backend_hurry(struct backend *be, struct io_req *io)
+{
+	be = bottom_of(be);
+	if (be->ops->hurry)
+		be->ops->hurry(be, io);
+}
+
 void backend_cancel_flushes(struct backend *be)
 {
 	be = bottom_of(be);

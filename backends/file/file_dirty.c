@@ -21,6 +21,7 @@ int file_dirty_init(struct file_dirty *d, uint64_t size)
 	d->full = d->shift < 30 ? 1u << d->shift : CELL_MAX;
 	d->next = 0;
 	atomic_store(&d->bytes, 0);
+	atomic_store(&d->least, 0);
 	/* All of them, as the file may grow. The kernel gives memory to those that are used. */
 	d->cells = calloc(CELLS_MAX, sizeof(*d->cells));
 	return d->cells ? 0 : -ENOMEM;
@@ -46,6 +47,7 @@ static uint32_t at_most(uint32_t n, uint32_t bound)
 
 int64_t file_dirty_add(struct file_dirty *d, uint64_t off, uint64_t len)
 {
+	const uint32_t least = atomic_load_explicit(&d->least, memory_order_relaxed);
 	uint64_t end = off + len, sum = 0;
 
 	for (uint64_t upto; off < end; off = upto) {
@@ -59,7 +61,7 @@ int64_t file_dirty_add(struct file_dirty *d, uint64_t off, uint64_t len)
 		/* A second write to dirty data does not make the write-out longer. */
 		if (atomic_load_explicit(cell, memory_order_relaxed) >= d->full)
 			continue;
-		n = (uint32_t)(upto - off);
+		n = len < least ? least : (uint32_t)(upto - off);
 		old = atomic_fetch_add_explicit(cell, n, memory_order_relaxed);
 		sum += at_most(old + n, d->full) - at_most(old, d->full);
 	}
