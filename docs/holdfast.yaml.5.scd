@@ -898,9 +898,9 @@ or w.
 	The time limit for each of *before*, *after* and *delete*, 1s to 1h. Default: 1m.
 
 *max_pause:* _DURATION_
-	How long writes may be paused for *create* or for Ceph, 1s to 20s. After that time,
-	writes continue and the snapshot fails. A snapshot of several LUNs uses their lowest
-	value. Default: 5s.
+	How long writes may be paused for *create* or for Ceph once the earlier writes have ended,
+	1s to 20s. After that time, writes continue and the snapshot fails. A snapshot of several
+	LUNs uses their lowest value. Default: 5s.
 
 The daemon runs commands with /bin/sh as its own user (the top-level *user*), and kills them at
 their time limit. Their environment has HOLDFAST\_LUN, HOLDFAST\_SNAPSHOT and HOLDFAST\_PATH, the

@@ -45,7 +45,7 @@ enum quiesce_scope {
 
 /*
  * Called once on a reactor, unless the release gets there first. err is 0 if all LUs have drained,
- * or -ETIMEDOUT. In both cases commands are held until the release, which it may call.
+ * -ETIMEDOUT or -EAGAIN. In all cases commands are held until the release, which it may call.
  */
 typedef void quiesce_done_fn(void *arg, int err);
 
@@ -53,13 +53,21 @@ typedef void quiesce_done_fn(void *arg, int err);
 struct quiesce *quiesce_new(enum quiesce_scope scope, unsigned max_lus);
 /* Each LU once, before the start. It must still be served, or be closed by the caller. */
 void quiesce_add(struct quiesce *q, struct lu *lu);
+/*
+ * Before the start, for QUIESCE_WRITES. If some LUs have drained after ms and others have not, the
+ * former continue until the others have drained, and are then held again. If another quiesce has
+ * come to one of them meanwhile, the two could wait for each other, so this one reports -EAGAIN.
+ */
+void quiesce_spare(struct quiesce *q, unsigned ms);
 /* Does not block. timeout_ms: 0 for none. done may be NULL. */
 void quiesce_start(struct quiesce *q, unsigned timeout_ms, quiesce_done_fn *done, void *arg);
 
-/* Waits up to ms. Returns whether the quiesce has drained or timed out. Not on a reactor. */
+/* Waits up to ms. Returns whether the quiesce has reported. Not on a reactor. */
 bool quiesce_wait(struct quiesce *q, unsigned ms);
 /* Whether the LU that was added as number `index`, from 0, has drained. */
 bool quiesce_drained(const struct quiesce *q, unsigned index);
+/* Whether the quiesce still waits for that LU, which it does not while it spares the LU. */
+bool quiesce_awaits(const struct quiesce *q, unsigned index);
 
 /* Ends a quiesce that was started, and frees it. Does not block. */
 void quiesce_release(struct quiesce *q);

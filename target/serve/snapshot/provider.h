@@ -6,6 +6,7 @@
  *	set.c		its references, its summary, and the names that are in use
  *	job.c		admission and progress of jobs
  *	create.c	the steps of creating a snapshot of one or several LUNs
+ *	pause.c		holds their writes for its instant (pause.h)
  *	after.c		repeats the `after` command until it succeeds (after.h)
  *	group.c		the commit point of several LUNs
  *	handover.c	what an upgrade of the daemon keeps (handover.h)
@@ -205,7 +206,7 @@ struct snapshot_job {
 	struct snapshot_request rq;
 	atomic_bool cancel;    /* the job is to end with snapshot_cancelled() */
 	uint64_t group;	       /* create: random; 0 if there is only one LUN */
-	uint64_t pause_since;  /* create: reactor_now_ms() when writes began to be held */
+	uint64_t pause_since;  /* create: reactor_now_ms() when the held LUNs had drained */
 	struct snapshot_need { /* create: what each member's copy takes, and where */
 		dev_t device;
 		uint64_t bytes;
