@@ -454,9 +454,11 @@ part_changes() {
 
 	configure "filters: \"fault:op=write,hang,while=$D/hold\""
 	set_up eval 'up && put 0 1 && touch "$D/hold" && tell fill 0 0 0 512 7 "&" && logs event=fault'
-	hf snapshot create a no
-	ok "a write that hangs ends the attempt" failed_with "did not end within"
+	in_background snapshot create a late
+	sleep 2 # longer than the first attempt
+	ok "a write that hangs delays the instant" [ ! -s "$D/client.out" ]
 	release
+	ok "and the next attempt succeeds" client_succeeds
 	ok "it stops" down
 }
 

@@ -26,12 +26,12 @@ enum {
 	/* The same for those that wait already, if the limit was lowered meanwhile. */
 	OVERDUE_MS = 20000,
 	LEASE_MS = 120000,
-	/* A heartbeat passes a queue that needs longer than this, but no command that is this old. */
+	/* A heartbeat passes a queue that needs longer than this, but no command this old. */
 	PASS_FROM_MS = 500,
 	PASS_UNTIL_MS = 17000,
 	/*
-	 * A pass adds PASS_COST to a debt, and each command that starts pays 1. So about half of the
-	 * turns are left for the others, however many commands look like heartbeats.
+	 * A pass adds PASS_COST to a debt, and each command that starts pays 1. So about half of
+	 * the turns are left for the others, however many commands look like heartbeats.
 	 */
 	PASS_COST = 2,
 	PASS_DEBT_MAX = 20 * PASS_COST,
