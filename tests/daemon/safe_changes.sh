@@ -187,16 +187,16 @@ reservations() {
 	tell logout "$s"
 	soon sessions 0
 	reload 's/group: 1/group: 2/'
-	step "another portal group costs its registration" needs_force "LUN 0 (a) of $T loses the registration of $IQN:one"
+	step "another portal group leaves its registration behind" needs_force "LUN 0 (a) of $T keeps the registration of $IQN:one"
 	reload 's/hosts: .one, two./hosts: [two]/'
-	step "so does the ACL" needs_force "LUN 0 (a) of $T loses the registration of $IQN:one"
+	step "so does the ACL" needs_force "LUN 0 (a) of $T keeps the registration of $IQN:one"
 	hf initiator deny "$T" one
-	step "also through deny" needs_force "LUN 0 (a) of $T loses the registration of $IQN:one"
+	step "also through deny" needs_force "LUN 0 (a) of $T keeps the registration of $IQN:one"
 	hf initiator deny "$T" on
 	step "which does not pass over a mistyped name" says 2 "no such host or group"
 	hf lun offline a
 	reload '/name: a, path/d'
-	step "and removing the LUN when it is offline" needs_force "LUN 0 (a) of $T loses the registration of $IQN:one"
+	step "removing the offline LUN ends it" needs_force "LUN 0 (a) of $T loses the registration of $IQN:one"
 	login two
 	writes "$s" 1
 	step "a host sends RESERVE (6)" told "status 00" reserve6 "$s" 1

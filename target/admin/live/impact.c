@@ -344,6 +344,25 @@ static int heir_of(const struct run *r, int at)
 	return NONE;
 }
 
+/* What becomes of a registration on LUN `heir` that its nexus cannot reach any more. */
+static const char *claim_left_behind(const struct run *r, const struct nexus *n, bool holds,
+				     int heir)
+{
+	const struct access a = config_admit(r->next.cfg, r->next.t, n->initiator, NULL, NULL);
+	const struct view *v = view_of(&r->next, &a);
+	const bool host_keeps_lun = v && v->numbers[heir] != NONE;
+
+	if (!holds)
+		return "its path loses the LUN. Once that is logged out, you can remove the stale "
+		       "registration with 'holdfast pr prune'";
+	if (host_keeps_lun)
+		return "the path that holds it loses the LUN, so it lasts until a host preempts it";
+	return "that host loses the LUN, so the reservation may keep others from writing until one "
+	       "of them preempts it. If their cluster does not, clear the reservation with "
+	       "'holdfast pr "
+	       "clear'";
+}
+
 /* A registration or reservation of nexus n on LUN `at`, which goes on in LUN `heir` or NONE. */
 static void check_claim(const struct run *r, const struct nexus *n, bool holds, int at, int heir)
 {
@@ -357,6 +376,9 @@ static void check_claim(const struct run *r, const struct nexus *n, bool holds, 
 		return;
 	if (is.lun == NONE) {
 		effect.kind = holds ? IMPACT_LOSES_RESERVATION : IMPACT_LOSES_REGISTRATION;
+		/* RESERVE (6) ends with the session. */
+		if (heir != NONE && !r->now.facts[at].reserved6)
+			effect.why = claim_left_behind(r, n, holds, heir);
 		emit(r, effect);
 	} else if (holds && is.readonly && !was.readonly) {
 		effect.kind = IMPACT_READ_ONLY;
@@ -560,23 +582,50 @@ static bool could_log_in(const struct run *r, const struct impact_session *s)
 	return access_proven(&a, &s->proof) && !(s->stale && config_needs_chap(a.auth));
 }
 
-/* Returns whether the session stays. */
-static bool check_session(const struct run *r, const struct impact_host *h,
-			  const struct impact_session *s)
+/* Why a session ends and cannot log in again, or NULL. portal: from portal_at(). */
+static const char *why_shut_out(const struct run *r, const struct impact_session *s,
+				const struct config_portal *portal)
 {
-	const struct config_portal *portal = portal_at(r->next.cfg, s->portal);
-	struct impact effect = { .kind = IMPACT_SHUT_OUT, .verdict = IMPACT_FORCE };
+	const char *why;
 
 	if (!portal)
-		effect.why = "its portal was removed from the configuration";
-	else if (portal->group != s->portal->group) /* initiators have stored the tag */
-		effect.why = "its target is not served by this portal group any more";
-	else
-		effect.why =
-			config_admit(r->next.cfg, r->next.t, s->nexus.initiator, portal, s->peer)
-				.refused;
-	if (!effect.why && why_reconnect(r, s, portal) && !could_log_in(r, s))
-		effect.why = "it has to reconnect, and its CHAP credentials have changed";
+		return "its portal was removed from the configuration";
+	if (portal->group != s->portal->group) /* initiators have stored the tag */
+		return "its target is not served by this portal group any more";
+	why = config_admit(r->next.cfg, r->next.t, s->nexus.initiator, portal, s->peer).refused;
+	if (!why && why_reconnect(r, s, portal) && !could_log_in(r, s))
+		return "it has to reconnect, and its CHAP credentials have changed";
+	return why;
+}
+
+/* The number of portals through which the host keeps a session. */
+static unsigned count_paths_left(const struct run *r, const struct impact_host *h)
+{
+	bool *counted = must_alloc(r->next.cfg->nportals + 1, sizeof(*counted));
+	unsigned paths = 0;
+
+	for (unsigned i = 0; i < h->nsessions; i++) {
+		const struct config_portal *portal = portal_at(r->next.cfg, h->sessions[i].portal);
+
+		if (why_shut_out(r, &h->sessions[i], portal))
+			continue;
+		paths += !counted[portal - r->next.cfg->portals];
+		counted[portal - r->next.cfg->portals] = true;
+	}
+	free(counted);
+	return paths;
+}
+
+/* Returns whether the session stays. */
+static bool check_session(const struct run *r, const struct impact_host *h,
+			  const struct impact_session *s, unsigned paths_left)
+{
+	const struct config_portal *portal = portal_at(r->next.cfg, s->portal);
+	struct impact effect = { .kind = IMPACT_SHUT_OUT,
+				 .verdict = IMPACT_FORCE,
+				 .paths_left = paths_left,
+				 .why = why_shut_out(r, s, portal) };
+
 	if (!effect.why)
 		effect = (struct impact){ .kind = IMPACT_RECONNECTS,
 					  .why = why_reconnect(r, s, portal) };
@@ -642,12 +691,13 @@ static void check_host(const struct run *r, const struct impact_host *h)
 	const struct access was = config_admit(r->now.cfg, r->now.t, name, NULL, NULL);
 	const struct access is = config_admit(r->next.cfg, r->next.t, name, NULL, NULL);
 	const struct view *before = view_of(&r->now, &was), *after = view_of(&r->next, &is);
+	const unsigned paths_left = count_paths_left(r, h);
 	unsigned staying = 0, unproven = 0;
 	bool gains = false;
 
 	for (const struct impact_session *s = h->sessions; s && s < h->sessions + h->nsessions;
 	     s++) {
-		if (!check_session(r, h, s))
+		if (!check_session(r, h, s, paths_left))
 			continue;
 		staying++;
 		unproven += !access_proven(&is, &s->proof);

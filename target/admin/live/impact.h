@@ -90,6 +90,7 @@ enum impact_kind {
 	/* On a host and a LUN. */
 	IMPACT_OTHER_DISK,     /* behind a number that it has used */
 	IMPACT_SAME_SIGNATURE, /* as the LUN `what`; `initiator` may be a pattern */
+	/* The host loses its access to these two. With `why`, they stay on the LUN. */
 	IMPACT_LOSES_RESERVATION,
 	IMPACT_LOSES_REGISTRATION,
 	IMPACT_LOSES_DISK,
@@ -114,9 +115,10 @@ struct impact {
 	enum impact_kind kind;
 	enum impact_verdict verdict;
 	const char *target, *initiator;
-	const char *name; /* of the LUN */
-	uint16_t lun;	  /* its number; with an initiator, as that host sees it */
-	uint64_t size;	  /* bytes that it has */
+	const char *name;    /* of the LUN */
+	uint16_t lun;	     /* its number; with an initiator, as that host sees it */
+	uint64_t size;	     /* bytes that it has */
+	unsigned paths_left; /* IMPACT_SHUT_OUT: portals through which the host keeps a session */
 	const char *what, *why;
 };
 

@@ -13,11 +13,14 @@ enum { NAMES_SHOWN = 4, TEXT_MAX = 2048 };
 /* A sentence about hosts is "[LUN N (NAME) of ]TARGET TEXT INITIATORS[: WHY]". */
 static const struct {
 	const char *name, *text, *why;
+	const char *text_with_why; /* replaces `text` for an effect that has its own reason */
 } kinds[IMPACT_KINDS] = {
 	[IMPACT_OTHER_DISK] = { "other_disk", "is not the disk that had this number for" },
 	[IMPACT_SAME_SIGNATURE] = { "same_signature" },
-	[IMPACT_LOSES_RESERVATION] = { "loses_reservation", "loses the reservation of" },
-	[IMPACT_LOSES_REGISTRATION] = { "loses_registration", "loses the registration of" },
+	[IMPACT_LOSES_RESERVATION] = { "loses_reservation", "loses the reservation of",
+				       .text_with_why = "keeps the reservation of" },
+	[IMPACT_LOSES_REGISTRATION] = { "loses_registration", "loses the registration of",
+					.text_with_why = "keeps the registration of" },
 	[IMPACT_LOSES_DISK] = { "loses_disk", "is taken away from" },
 	[IMPACT_OFFLINE] = { "offline", "goes offline for" },
 	[IMPACT_READ_ONLY] = { "read_only", "becomes read-only for" },
@@ -73,8 +76,8 @@ static void group_add(void *arg, const struct impact *e)
 	json_t *found;
 	size_t at;
 
-	(void)snprintf(key, sizeof(key), "%d %d %u %s %s %s %s", e->kind, e->verdict, e->lun,
-		       e->target, e->name ?: "", e->what ?: "", e->why ?: "");
+	(void)snprintf(key, sizeof(key), "%d %d %u %u %s %s %s %s", e->kind, e->verdict, e->lun,
+		       e->paths_left, e->target, e->name ?: "", e->what ?: "", e->why ?: "");
 	found = json_object_get(g->index, key);
 	at = found ? (size_t)json_integer_value(found) : g->n;
 	if (!found && g->n == g->room) {
@@ -156,10 +159,11 @@ static void host_sentence(FILE *f, const struct group *g)
 	const struct impact *e = &g->effect;
 	const char *why = e->kind == IMPACT_OTHER_DISK ? stale_devices[e->verdict]
 						       : e->why ?: kinds[e->kind].why;
+	const char *text = e->why ? kinds[e->kind].text_with_why : NULL;
 
 	if (e->name)
 		(void)fprintf(f, "LUN %u (%s) of ", e->lun, e->name);
-	(void)fprintf(f, "%s %s ", e->target, kinds[e->kind].text);
+	(void)fprintf(f, "%s %s ", e->target, text ?: kinds[e->kind].text);
 	names_put(f, g);
 	if (why)
 		(void)fprintf(f, ": %s", why);
@@ -188,6 +192,17 @@ static void shut_out_sentence(FILE *f, const struct group *g)
 	(void)fprintf(f, ", because %s", g->effect.why);
 }
 
+static void lost_path_sentence(FILE *f, const struct group *g)
+{
+	const struct impact *e = &g->effect;
+
+	(void)fprintf(f, "a path to %s would end for ", e->target);
+	names_put(f, g);
+	(void)fprintf(f, ", because %s; %s keeps %u path%s", e->why,
+		      json_object_size(g->initiators) == 1 ? "the host" : "each host",
+		      e->paths_left, e->paths_left == 1 ? "" : "s");
+}
+
 /* reason: why the change is not made. */
 static json_t *sentence(const struct group *g, bool reason)
 {
@@ -198,6 +213,8 @@ static json_t *sentence(const struct group *g, bool reason)
 		return json_string("out of memory");
 	if (!g->effect.initiator)
 		lun_sentence(f, &g->effect);
+	else if (g->effect.paths_left)
+		lost_path_sentence(f, g);
 	else if (reason && g->effect.kind == IMPACT_SHUT_OUT)
 		shut_out_sentence(f, g);
 	else if (g->effect.kind == IMPACT_SAME_SIGNATURE)
