@@ -370,12 +370,17 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	Shows a host, and each LUN that it sees: under which number, and through which entry of the
 	target's *hosts*. _HOST_ can also be a group, or the name of a host's initiator.
 
-*host script* _HOST_ [*platform=kvm*|*hyper-v*] [*address=*_ADDRESS_,...] [*network=*_NETWORK_,...]
+*host script* _HOST_ [*platform=kvm*|*hyper-v*] [*address=*_ADDRESS_,...] [*network=*_NETWORK_,...] [*lun=*_LUN_]
 	Prints a shell or PowerShell script, with secrets, that logs a host or IQN in to its targets on
 	all portals, now and at every boot. It can be repeated, but not after a newer one. The IQN
 	selects the default platform. A wildcard portal needs an _ADDRESS_ for each path. *network*
 	leaves out the portals of other networks, for a host with one card or with direct cables. Its
 	default is the host's key *script_networks*. Each _NETWORK_ must have a portal.
+
+	That script leaves out temporary LUNs (*backup open*). With *lun*, the script logs in only to that
+	temporary LUN; for a host without another target, to all its temporary LUNs. It then uses the
+	first portal that works, and sets up neither multipath nor a login at boot. Its option
+	*--logout* (PowerShell: *-Logout*) ends these sessions.
 
 	_docs/multipath.md_ and _docs/hyper-v.md_ describe the scripts. The shell script takes
 	*--check*, and *--wait=*_SECONDS_ (30), which limits a login and the wait for disks.

@@ -53,8 +53,9 @@ server_says "$(guide restore-vm close)" | guide_shows restore-vm close
 on_copy() {
 	local target script
 	target=$(server_says "holdfast --json backup open --force nightly $1 a" | jq -r .target)
-	script=$(guide restore-vm login | sed "s/^target=.*/target=$target/; s/192.0.2.10/\$PORTAL/; s/-v recovery/-v a/; s/' secret /&<<<0123456789abcdef /
-		s/^iscsiadm -m session/copy=\$(lun_dev $target 0); &/")
+	server_says "$(guide restore-vm script | sed "s/recovery/a/; s/csv1/$1/; s/>.*//")" >"$HF_RUN/share/connect.sh"
+	script="cd /hf; $(guide restore-vm login | sed 's,$, >/tmp/login,'); cat /tmp/login
+		copy=\$(sed -n 's/^The disk of $target is \\(.*\\)[.]$/\\1/p' /tmp/login); test -b \"\$copy\""
 	script+=$'\n'$(sed 's,/dev/sdx,$copy,g; s,-F -y [^ ]*,& <<<y,g' <<<"$2")
 	script+=$'\nno_io_errors\n'$(guide restore-vm logout | if [ "$1" = csv1 ]; then cat; else grep -v vgchange; fi)
 	guest a "$script"

@@ -108,12 +108,20 @@ class OpenTest(BackupTest):
 
 
 class Use(OpenTest):
-    def test_host_without_another_lun_gets_no_script(self):
+    def test_which_script_has_a_temporary_lun(self):
+        def targets_in(*keys):
+            script = self.json("host", "script", "recovery", *keys)
+            return [target in script["text"] for target in (first, second, f"{IQN}:own")], script["once"]
+
         self.text("host", "add", "recovery", f"initiators={IQN}:recovery")
-        target = self.json("backup", "open", "job", "disk", "recovery")["target"]
-        error = self.refused(1, "refused", "host", "script", "recovery")
-        self.assertIn(f"recovery has only a temporary LUN, which scripts leave out: its target is {target}", error)
-        self.assertNotIn("initiator allow", error)
+        first, second = (self.json("backup", "open", "--force", "job", "disk", "recovery", name)["target"] for name in ("one", "two"))
+        self.assertEqual(targets_in(), ([True, True, False], True))
+        self.text("target", "add", f"{IQN}:own", "hosts=recovery")
+        for platform in "platform=kvm", "platform=hyper-v":
+            self.assertEqual(targets_in(platform), ([False, False, True], False))
+            self.assertEqual(targets_in(platform, "lun=two"), ([False, True, False], True))
+        self.assertIn("lun=LUN", self.holdfast("host", "script", "recovery").err)
+        self.assertIn("b has no temporary LUN two", self.refused(1, "not_found", "host", "script", "b", "lun=two"))
 
     def test_from_open_to_close(self):
         configuration, stored, script = self.config.read_text(), self.stored(), self.request(cmd="host logins", host="b")
@@ -130,7 +138,9 @@ class Use(OpenTest):
         self.assertEqual(self.copy.status(), 0)
         del self.expected[3 * BLOCK // PAGE], self.expected[4 * BLOCK // PAGE]
         self.assert_served()
-        self.assertEqual(self.request(cmd="host logins", host="b"), {**script, "temporary_target": self.target})
+        logins = self.request(cmd="host logins", host="b")
+        self.assertEqual(logins.pop("temporary")[NAME][0]["targets"], [self.target])
+        self.assertEqual(logins, {**script, "temporary_target": self.target})
         self.assertEqual(self.request(cmd="backup list")["without_backup"], [])
         self.refused(1, "needs_force", "backup", "close", NAME)
         self.text("backup", "close", "--force", NAME)

@@ -168,6 +168,22 @@ class LinuxScript(CommandTest):
         self.hold_first_disk("secret", "CRYPT-1")
         self.assertIn("secret uses only the path sd1", self.says(1, script))
 
+    def test_a_temporary_lun(self):
+        self.assertIn("only for the script of a temporary LUN", self.says(1, self.two_portals(), "--logout"))
+        (self.dir / "backups").mkdir()
+        self.text("backup", "add", "job", "luns=disk", f"to={self.dir}/backups", "manual=on")
+        self.text("backup", "run", "job")
+        target = self.json("backup", "open", "--force", "job", "disk", "a")["target"]
+        script = self.text("host", "script", "a", "lun=disk-backup")
+        self.assertIn("no session", self.says(1, script, "--check"))
+        self.assertIn(f"The disk of {target} is /dev/sd2.", self.says(0, script, DOWN=f"127.0.0.1:{ISCSI_PORT},1"))
+        self.assertNotIn("Changing", self.says(0, script))
+        record, = self.etc.glob(RECORDS)
+        self.assertIn("node.startup = manual", record.read_text())
+        self.assertNotRegex(self.files(), "holdfast-login|multipath")
+        self.says(0, script, "--logout")
+        self.assertEqual([*self.etc.glob(RECORDS), *self.root.glob("sys/class/iscsi_session/*")], [])
+
     def test_a_path_for_booting_gets_only_the_secret(self):
         script = self.two_portals()
         self.says(0, script)

@@ -31,6 +31,8 @@ node() {
 	case $* in
 	'-o new') put "$record" "# BEGIN RECORD
 node.session.timeo.replacement_timeout = ${REPLACEMENT:-120}" ;;
+	'-o delete') rm -r "${record%/*}" ;;
+	--logout) grep -lx "$target,$portal" sys/class/iscsi_session/*/path | while read -r file; do rm -r "${file%/*}"; done ;;
 	'-o update'*)
 		shift 2
 		while [ $# != 0 ]; do

@@ -105,6 +105,13 @@ function Connect-IscsiTarget {
 	if ($IsPersistent) { $windows.Stored += $login }
 }
 
+function Disconnect-IscsiTarget {
+	[CmdletBinding(SupportsShouldProcess)] param([Parameter(Mandatory)][string[]]$NodeAddress)
+	Add-Change 'Disconnect-IscsiTarget'
+	$windows.Sessions | Where-Object { $_.Target -in $NodeAddress } | ForEach-Object { Close-Session $_ }
+	$windows.Sessions = @($windows.Sessions | Where-Object { $_.Target -notin $NodeAddress })
+}
+
 function Get-IscsiSession { [CmdletBinding()] param() $windows.Sessions | ForEach-Object { ConvertTo-Session $_ } }
 
 function Get-IscsiConnection {

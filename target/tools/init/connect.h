@@ -15,6 +15,12 @@
  */
 json_t *init_script(const json_t *logins, enum init_platform platform, struct txn_error *e);
 /*
+ * Turns `logins` into those of the temporary LUN `lun`; with NULL, into those of all temporary LUNs
+ * if the host has no other target. Their script logs in once, on one path. Returns false with *e
+ * set if the host has no such LUN.
+ */
+bool init_select_temporary(json_t *logins, const char *lun, struct txn_error *e);
+/*
  * Leaves in `logins` only the portals with an address in one of the networks, and the targets that
  * have such a portal. given: networks with commas, or NULL for the host's key script_networks.
  * Returns false with *e set if a network is invalid or has no portal.

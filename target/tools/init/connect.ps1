@@ -5,9 +5,12 @@
 Connects this host to its Holdfast targets. The script contains CHAP secrets.
 .DESCRIPTION
 Sets up the iSCSI service, MPIO, the timeouts, and the persistent sessions of each path. It can be repeated, and never ends a session.
+With "once": true below, it is for temporary LUNs: it logs in on one path, and not at a boot.
 Exit status: 0 done, 1 failed, 3010 restart the host and run the script again. It has not been tested on Windows itself.
 .PARAMETER Check
 Changes nothing. Prints this host's storage settings and events without secrets, then lists what differs. Exits with 1 if anything does.
+.PARAMETER Logout
+For temporary LUNs: ends their sessions. Take their disks offline first.
 .EXAMPLE
 powershell -ExecutionPolicy Bypass -File .\connect-hv1.ps1
 Run this as administrator. The script is not signed, so Windows blocks a downloaded copy by default.
@@ -15,7 +18,7 @@ Run this as administrator. The script is not signed, so Windows blocks a downloa
 #Requires -Version 5.1
 #Requires -RunAsAdministrator
 [CmdletBinding()]
-param([switch]$Check)
+param([switch]$Check, [switch]$Logout)
 
 $settings = ConvertFrom-Json @'
 @SETTINGS@
@@ -335,12 +338,17 @@ function Update-StoredLogin([string]$Target, [ipaddress]$Address, [int]$Port, $A
 
 function Get-ShownType([object[]]$Stored) { "types $($Stored | ForEach-Object { "$($_.LoginOptions.AuthType)" } | Sort-Object -Unique)" }
 
-# Portal: ADDRESS:PORT,TAG. Count: how many sessions the path should have.
-function Connect-Path([string]$Target, [string]$Portal, $Auth, [int]$Count) {
+# Returns the address and port of ADDRESS:PORT,TAG, and this host's address on the route to it.
+function Resolve-Portal([string]$Portal) {
 	$null = $Portal -match '^\[?(.+?)\]?:(\d+),\d+$'
 	$port = [int]$Matches[2]
 	$address = [Net.Dns]::GetHostAddresses($Matches[1])[0]
-	$source = @(Find-NetRoute -RemoteIPAddress "$address")[0].IPAddress
+	$address, $port, @(Find-NetRoute -RemoteIPAddress "$address")[0].IPAddress
+}
+
+# Count: how many sessions the path should have.
+function Connect-Path([string]$Target, [string]$Portal, $Auth, [int]$Count) {
+	$address, $port, $source = Resolve-Portal $Portal
 	$path = "$Target,$Portal"
 	$created, $storedHash = "$(Get-RegistryValue $stateKey $path)" -split ' '
 	if ([long]$created -gt $settings.created) { throw "A newer script has run ($stateKey). Use 'holdfast host script'." }
@@ -398,9 +406,46 @@ function Connect-Path([string]$Target, [string]$Portal, $Auth, [int]$Count) {
 	Save-State "$path,initiator" "$iqns"
 }
 
+function Get-TargetSession([string]$Target) { Get-IscsiSession | Where-Object { $_.TargetNodeAddress -eq $Target -and $_.IsConnected } }
+
+# Without MPIO a second path would be a second disk, so the first portal that works is the only one.
+function Connect-Once([string]$Target, [string[]]$Portals, $Auth) {
+	Set-MutualSecret $Auth
+	$chap = Get-ChapArgument $Auth
+	$errors = foreach ($portal in $Portals) {
+		try {
+			$address, $port, $source = Resolve-Portal $portal
+			$route = @{ TargetPortalAddress = "$address"; TargetPortalPortNumber = $port; InitiatorPortalAddress = $source }
+			$null = Find-Target $Target $route
+			$null = Connect-IscsiTarget -NodeAddress $Target @route @chap -AuthenticationType (Get-AuthenticationType $Auth) -IsPersistent $false
+			return
+		} catch {
+			"${portal}: $_"
+		}
+	}
+	throw "No login to $Target ($($errors -join '; '))"
+}
+
+function Use-TemporaryLun([string]$Target, $Login) {
+	$isConnected = [bool](Get-TargetSession $Target)
+	if ($Logout -and $isConnected) {
+		Invoke-Change "log out of $Target" { Disconnect-IscsiTarget -NodeAddress $Target -Confirm:$false }
+	} elseif (-not $Logout -and -not $isConnected) {
+		Invoke-Change "log in to $Target" { Connect-Once $Target $Login.portals $Login.auth }
+	}
+}
+
 try {
+	if ($Logout -and -not $settings.once) { throw '-Logout is only for the script of a temporary LUN.' }
 	if ($Check) { Write-HostReport }
 	Initialize-Service
+	if ($settings.once) {
+		foreach ($login in $settings.logins) {
+			foreach ($name in $login.targets) { Use-TemporaryLun $name $login }
+		}
+		if (-not $Logout -and -not $failed) { Write-Output 'Bring the new disk online in Disk Management. Never initialize it.' }
+		exit [int]$failed
+	}
 	if ($settings.multipath) { Install-Mpio }
 	$mpio = $settings.multipath -or
 		[bool]((Get-Command -Name Get-MSDSMAutomaticClaimSettings -ErrorAction SilentlyContinue) -and (Get-MSDSMAutomaticClaimSettings).iSCSI)

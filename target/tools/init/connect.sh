@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Connects this host to its Holdfast targets, now and at every boot. It contains CHAP secrets.
 # Run it as root. It can be repeated, and never ends a session. Exit status: 0 if all paths work.
+# With once=yes below, it is for temporary LUNs: it logs in on one path, and not at a boot.
 #
 #	--check		changes nothing; describes this host without secrets, lists what differs,
 #			and exits with 1 if anything does
 #	--wait=SECONDS	how long a login or a new disk may take (default: 30)
+#	--logout	for temporary LUNs: ends their sessions, and removes their node records
 #
 # It is a subshell, so that a failure does not end a shell into which it is pasted.
 # shellcheck disable=SC2154,SC2317 # the settings define variables, and each_path calls functions
@@ -21,7 +23,7 @@ copies=/etc/iscsi/holdfast-records
 drop_ins=/etc/multipath/conf.d
 nl='
 '
-check='' wait=30 status=0 changed='' unreachable='' postponed='' boot_paths=''
+check='' logout='' wait=30 status=0 changed='' unreachable='' postponed='' boot_paths=''
 
 fail() { printf 'Failed: %s\n' "$*" >&2; status=1; }
 die() { fail "$@"; exit 1; }
@@ -655,6 +657,59 @@ note_old_timeouts() {
 	done
 }
 
+# ---- temporary LUNs
+
+# Sets sessions to those of the target, on any path.
+find_target_sessions() {
+	sessions=''
+	for session in /sys/class/iscsi_session/session*; do
+		get "$session/targetname"
+		[ "$value" != "$target" ] || sessions="$sessions $session"
+	done
+}
+
+# A second path would be a second disk, so only the first portal that works keeps its record.
+log_in_once() {
+	find_target_sessions
+	[ -z "$sessions" ] || return 0
+	node >/dev/null 2>&1 || change "add $target at $portal" node -o new
+	record=$(node --show)
+	update_record "$@" -n node.startup -v manual -n node.session.nr_sessions -v 1 \
+		-n node.session.initial_login_retry_max -v 1
+	echo "Changing: log in to $target at $portal"
+	node --login >/dev/null || node -o delete
+}
+
+show_disk() {
+	[ "$target" != "$shown" ] || return 0
+	shown=$target seconds=0
+	find_target_sessions
+	[ -n "$sessions" ] || { fail "no session to $target: see 'holdfast status' on the server"; return; }
+	until set -- "${sessions##* }"/device/target*/*:*/block/* && [ -e "$1" ]; do
+		[ "$seconds" -lt "$wait" ] || { fail "$target has no disk yet"; return; }
+		sleep 1
+		seconds=$((seconds + 1))
+	done
+	echo "The disk of $target is /dev/${1##*/}."
+}
+
+log_out() {
+	find_sessions
+	[ -z "$sessions" ] || change "log out of $target at $portal" node --logout
+	! node >/dev/null 2>&1 || change "remove $target at $portal" node -o delete
+}
+
+use_temporary_luns() {
+	shown=''
+	if [ -n "$logout" ]; then
+		each_path log_out
+	else
+		[ -n "$check" ] || each_path log_in_once
+		each_path show_disk
+	fi
+	exit $status
+}
+
 # ---- the host's side of a support request
 
 # show TITLE COMMAND...: a program that is missing or hangs does not end the report.
@@ -691,6 +746,9 @@ describe_host() {
 for option; do
 	case $option in
 	--check) check=yes ;;
+	--logout)
+		[ "$once" = yes ] || die "--logout is only for the script of a temporary LUN"
+		logout=yes ;;
 	--wait=[1-9]*) wait=${option#*=} ;;
 	*) wait=bad ;;
 	esac
@@ -699,6 +757,7 @@ done
 [ -z "$check" ] || describe_host
 choose_settings
 check_host
+[ "$once" = no ] || use_temporary_luns
 each_path check_stamp
 find_system_disks
 each_path check_boot

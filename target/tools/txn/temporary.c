@@ -197,7 +197,9 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 	json_put_string(t->result, "version", version);
 	txn_note_add(t, "%s@%s %s the temporary LUN %s, which only %s sees", s->r->lun, version,
 		     t->options.dry_run ? "would be" : "is", s->name, s->r->host);
-	txn_note_add(t, "Log in to the target %s there.", s->target);
+	txn_note_add(t, "Its target is %s.", s->target);
+	txn_note_add(t, "Log in there with the script from 'holdfast host script %s lun=%s'.",
+		     s->r->host, s->name);
 	txn_note_add(t, "No version of %s expires until you run 'holdfast backup close %s'.",
 		     s->r->lun, s->name);
 	if (*json_get_text(s->manifest, "damaged"))
