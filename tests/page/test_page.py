@@ -310,6 +310,10 @@ def test(b, daemon, home, pictures):
         ok(f"{part} are listed", b.until(f"document.querySelector('#{part} tbody') !== null") is not None)
     ok("reservations that are not known are not shown as none",
        "2 LUNs. Unknown for 1 LUN that" in b.js(text("#reservations")), b.js(text("#reservations")))
+    idle = int(hosts.tell(f"open {IQN}:cluster1 {IQN}:idle 1").split()[1]) - 1
+    column = "[...document.querySelectorAll('#luns th')].findIndex(th => th.innerText.startsWith('Sessions'))"
+    shows(b, "a session counts before its first command", f"{row('luns', 'csv')}?.querySelector('tr').cells[{column}]", "2")
+    hosts.tell(f"logout {idle}")
     unfold(b, "hosts", "hv2")
     ok("a hostile alias is text", EVIL in b.js(text("#hosts")), b.js(text("#hosts")))
     ok("and nothing else", b.js("document.images.length") == 0)

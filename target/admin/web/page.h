@@ -27,16 +27,9 @@ extern char page_policy[];
  *	witness		luns: as `holdfast witness show`, with the "story" of `witness explain`; a
  *			node has "lost", the number of lost paths, instead of "paths"; "change"
  *			is the last change of ownership with its cause (witness/story.h)
- *	preempted	page_preempted()
  */
 enum { PAGE_TROUBLES = 5 };
 char *page_now(size_t *len);
-
-/*
- * A new array of the hosts that a PREEMPT has shut out of reserved LUNs: "initiator", "abort",
- * "luns" (names), and of the latest such command "by" and "time_ms" (since 1970).
- */
-json_t *page_preempted(void);
 
 /* The load of the last hour (health/load_json.h), and "time_ms" (since 1970). */
 char *page_load(size_t *len);

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The hosts that were fenced or preempted, collected from all LUs. */
-#include "target/admin/web/page.h"
+/* Part of query.h: the hosts that were fenced or preempted, collected from all LUs. */
+#include "target/admin/status/query.h"
 
 #include "target/runtime/base/json.h"
 #include "target/serve/observe/preempted.h"
-#include "target/admin/status/query.h"
 
 /* One entry for each host and kind of command; it describes the latest of these commands. */
 static void host_add(void *entries, const struct lu *lu, const struct preempted_host *h)
@@ -13,7 +12,7 @@ static void host_add(void *entries, const struct lu *lu, const struct preempted_
 	char key[ISCSI_NAME_MAX + 3];
 	json_t *o;
 
-	snprintf(key, sizeof(key), "%d %s", h->how.abort, h->initiator);
+	(void)snprintf(key, sizeof(key), "%d %s", h->how.abort, h->initiator);
 	o = json_object_get(entries, key);
 	if (!o) {
 		o = json_pack("{s:o, s:b, s:[]}", "initiator", json_text(h->initiator), "abort",
@@ -28,7 +27,7 @@ static void host_add(void *entries, const struct lu *lu, const struct preempted_
 	json_put_string(o, "by", h->how.by);
 }
 
-json_t *page_preempted(void)
+json_t *query_preempted_json(void)
 {
 	json_t *entries = json_object(), *all = json_array(), *entry;
 	const char *key;
