@@ -30,11 +30,12 @@ export function Navigation({ status }: { status: Status }) {
 	const [wanted, name] = path.useValue();
 	const isPair = Boolean(useQuery<Config>({ name: "config show" }, ONCE).result?.failover);
 	useEffect(() => knownHosts.update(() => status.hosts.list), [status.hosts.list]);
+	const { temporary = [] } = status.backups;
 	const pages: Record<string, ReactNode> = {
 		Overview: <OverviewPage status={status} />,
 		History: <HistoryPage status={status} isPair={isPair} />,
-		Disks: name ? <DiskPage name={name} /> : <DisksPage />,
-		Hosts: name ? <HostPage name={name} /> : <HostsPage status={status} />,
+		Disks: name ? <DiskPage name={name} temporary={temporary} /> : <DisksPage temporary={temporary} />,
+		Hosts: name ? <HostPage name={name} status={status} /> : <HostsPage status={status} />,
 		Networks: <NetworksPage isPair={isPair} />,
 		Backups: name ? <BackupPage source={name} jobs={status.backups.jobs} /> : <BackupsPage backups={status.backups} />,
 		Witness: <WitnessPage />,

@@ -37,5 +37,16 @@ export function timeSpan({ from, to }: { from: number; to: number }) {
 }
 
 export const count = (n: number, noun: string) => `${n.toLocaleString()} ${noun}${n === 1 ? "" : "s"}`;
+
+/** A time with its age. A number has seconds since 1970. */
+export function dated(when: string | number | null) {
+	if (when === null)
+		return "an unknown time";
+	const date = new Date(typeof when === "number" ? when * 1000 : when);
+	const minutes = Math.max(0, Math.floor((Date.now() - date.getTime()) / 60_000)), hours = Math.floor(minutes / 60);
+	const age = hours < 2 ? count(minutes, "minute") : hours < 72 ? count(hours, "hour") : count(Math.floor(hours / 24), "day");
+	return `${time(date.toJSON())} (${age} ago)`;
+}
+
 export const shortName = (iqn: string) => iqn.slice(iqn.indexOf(":") + 1);
 export const some = (names: string[]) => names.slice(0, 8).join(", ") + (names.length > 8 ? ` and ${names.length - 8} more` : "");

@@ -3,7 +3,8 @@ import type { Backup } from "../cli/results";
 import { completions } from "../cli/run";
 import type { ActionSet } from "../forms/Actions";
 import { choices, edited, type Field, flag, type Form, given } from "../forms/form";
-import { bandwidthField, intervals, nameField, targetChoices } from "./fields";
+import { createStore } from "../store";
+import { bandwidthField, intervals, nameField, targetChoices, temporaryDisks } from "./fields";
 
 const RETENTION = ["keep_daily", "keep_weekly", "keep_monthly"] as const;
 
@@ -14,7 +15,8 @@ const destination = (initial = ""): Field => ({
 });
 
 async function jobFields(job?: Backup): Promise<Field[]> {
-	const [targets, luns] = await Promise.all([targetChoices(), completions("lun show")]);
+	const [targets, all, temporary] = await Promise.all([targetChoices(), completions("lun show"), temporaryDisks()]);
+	const luns = all.filter(name => !temporary.some(disk => disk.name === name));
 	const every = job?.every ?? "1d";
 	return [
 		{
@@ -56,24 +58,24 @@ export async function editBackup(job: Backup): Promise<Form> {
 	};
 }
 
-export const showKey = (show: (line?: string) => void): Form => ({
+export const sshKey = createStore<string | undefined>(undefined);
+
+export const showKey = (): Form => ({
 	title: "Get the SSH key for a backup server", verb: "Show key", dryRun: "none",
 	fields: [{ ...destination(), help: "USER@HOST:/DIRECTORY. The key can only store backups there." }],
 	command: values => ({ name: "backup key", args: [values.to] }),
-	done: result => show(result.key),
+	done: result => sshKey.update(() => result.key),
 });
 
-export const openedDestinations = new Set<string>();
+export const openedDestinations = createStore<string[]>([]);
 
 export const openDestination = (): Form => ({
 	title: "Open a destination", verb: "Open", dryRun: "none",
 	text: "Lists versions without a job, such as those of a server that was lost.",
 	fields: [destination()],
 	command: values => ({ name: "backup list", args: [values.to] }),
-	done(_, values) {
-		openedDestinations.add(values.to);
-		cockpit.location.go(["backups", values.to]);
-	},
+	done: (_, { to }) => openedDestinations.update(all => [...new Set([...all, to])]),
+	goTo: ({ to }) => ["backups", to],
 });
 
 export const runBackup = ({ name, state }: Backup): Form => ({
@@ -91,7 +93,7 @@ const removeBackup = ({ name }: Backup): Form => ({
 	title: `Remove ${name}`, verb: "Remove",
 	text: "No more backups are made. The versions stay at the destination.",
 	command: () => ({ name: "backup remove", args: [name] }),
-	done: () => cockpit.location.go(["backups"]),
+	goTo: () => ["backups"],
 });
 
 export const backupActions = (job: Backup): Record<"buttons" | "menu", ActionSet> => ({

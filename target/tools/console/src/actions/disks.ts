@@ -8,7 +8,7 @@ import { OTHER_STORE } from "../forms/storageInputs";
 import { bandwidthField, confirmErasure, contentsField, MORE_STORAGE, nameField, storeInput, targetChoices } from "./fields";
 import { replaceDrive } from "./replace";
 
-const toList = () => cockpit.location.go(["disks"]);
+const toList = () => ["disks"];
 
 export async function addDisk(): Promise<Form> {
 	const [storage, targets] = await Promise.all([loadStorage(), targetChoices()]);
@@ -51,7 +51,7 @@ const renameDisk = ({ name }: Lun): Form => ({
 	text: "Hosts keep the disk. Their commands wait for a moment.",
 	fields: [nameField(name)],
 	command: values => ({ name: "lun rename", args: [name, values.name] }),
-	done: toList,
+	goTo: toList,
 });
 
 function limitDisk({ name, limits }: Lun): Form {
@@ -83,14 +83,14 @@ const removeDisk = ({ name, backing_store: store }: Lun): Form => ({
 		? "Hosts lose the disk. The device keeps its data, and is offered again only when it is empty. For a pause, take it offline."
 		: "Hosts lose the disk. Its file or image stays.",
 	command: () => ({ name: "lun remove", options: ["--force"], args: [name] }),
-	done: toList,
+	goTo: toList,
 });
 
 const deleteDisk = ({ name }: Lun): Form => ({
 	title: `Delete ${name}`, verb: "Delete", confirm: name,
 	text: "This destroys all its data and snapshots. First remove the disk on each host.",
 	command: () => ({ name: "lun delete", options: ["--force"], args: [name] }),
-	done: toList,
+	goTo: toList,
 });
 
 export const diskMenu = (lun: Lun): ActionSet => ({

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Fields that several forms share.
-import type { Target, Witness } from "../cli/results";
+import type { Status, Target, Witness } from "../cli/results";
 import { ask } from "../cli/run";
 import type { Storage } from "../cli/storage";
 import { shortName, some } from "../format";
@@ -32,10 +32,14 @@ export const intervals = (every: string) =>
 
 export const admitted = (target: Target) => some([...target.hosts.map(host => host.name), ...target.initiators]) || "any host";
 
-/** Targets with a witness come last, because data would delay it. */
+export const temporaryDisks = async () => (await ask<Status["backups"]>("backup list")).temporary ?? [];
+
+/** Targets with a witness come last, because data would delay it. That of a temporary disk cannot have other disks. */
 export async function targetChoices() {
-	const { targets } = await ask<{ targets: Target[] }>("target list");
-	const { luns } = await ask<{ luns: Witness[] }>("witness show");
+	const [listed, { luns }, temporary] = await Promise.all([
+		ask<{ targets: Target[] }>("target list"), ask<{ luns: Witness[] }>("witness show"), temporaryDisks(),
+	]);
+	const targets = listed.targets.filter(({ name }) => !temporary.some(disk => disk.target === name));
 	const hasWitness = (target: Target) => luns.some(lun => lun.target === target.name);
 	const data = targets.filter(target => !hasWitness(target));
 	const choice = (target: Target): Choice => [target.name, `${shortName(target.name)} (for ${admitted(target)})`];

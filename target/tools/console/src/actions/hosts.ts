@@ -75,21 +75,26 @@ export async function editHost(row: Host): Promise<Form> {
 export interface Script {
 	host: string;
 	extension: string;
+	/** It is for temporary disks. */
+	once?: boolean;
+	/** The temporary disk, if it is for that one alone. */
+	lun?: string;
 }
 
 export const lastDownload = createStore<Script | null>(null);
-export const scriptFile = ({ host, extension }: Script) => `connect-${host}.${extension}`;
+export const scriptFile = ({ host, lun, extension }: Script) => `connect-${lun ?? host}.${extension}`;
 export const isWindows = (host: Host) => host.initiators[0].startsWith("iqn.1991-05.com.microsoft:");
 
-export async function downloadScript(host: Host): Promise<Form> {
-	const { name } = host;
+/** lun: a temporary disk of the host. */
+export async function downloadScript({ name }: Pick<Host, "name">, lun?: string): Promise<Form> {
 	const [{ hosts }, { portals }] = await Promise.all([ask<{ hosts: Host[] }>("host list"), ask<{ portals: Portal[] }>("portal list")]);
 	return {
 		title: `Download the script for ${name}`, verb: "Download", dryRun: "none",
-		text: "It connects all paths of the host, now and at each boot. After the download, you get the line that runs it.",
+		text: `${lun ? `It connects the host to ${lun}, until the next boot` : "It connects all paths of the host, now and at each boot"}. `
+			+ "After the download, you get the line that runs it.",
 		fields: [
 			{ name: "platform", label: "Platform", type: "select", choices: [["", "Detect from the IQN"], ...PLATFORMS] },
-			networksField("network", current(hosts, host), portals,
+			networksField("network", hosts.find(host => host.name === name) ?? {}, portals,
 				"Choose only if the host does not reach all networks, as with direct cables. To keep a choice, edit the host."),
 			{
 				name: "address", label: "Address",
@@ -97,13 +102,18 @@ export async function downloadScript(host: Host): Promise<Form> {
 				when: () => portals.some(portal => /^(0\.0\.0\.0|\[::\])/.test(portal.listen)),
 			},
 		],
-		command: values => ({ name: "host script", args: [name, ...given(values, "platform", "network", "address")] }),
-		done({ text = "", extension = "" }) {
-			const script = { host: name, extension };
+		command: values => ({
+			name: "host script", args: [name, ...given(values, "platform", "network", "address"), ...lun ? [`lun=${lun}`] : []],
+		}),
+		done({ text = "", extension = "", once }) {
+			const script = { host: name, extension, once, lun };
 			saveFile(scriptFile(script), text);
 			lastDownload.update(() => script);
-			if (cockpit.location.path[0] !== "hosts")
-				cockpit.location.go(["hosts", name]);
+		},
+		goTo() {
+			if (lun)
+				return ["disks", lun];
+			return cockpit.location.path[0] === "hosts" ? undefined : ["hosts", name];
 		},
 	};
 }
@@ -129,9 +139,9 @@ export const forgetPaths = ({ name }: Pick<Host, "name">): Form => ({
 
 const removeHost = ({ name }: Host): Form => ({
 	title: `Remove ${name}`, verb: "Remove",
-	text: "The host can no longer log in. No data is deleted.",
+	text: "The host can no longer log in. No data is deleted. Any reservations of the host stay: you can clear them on the tab Witness.",
 	command: () => ({ name: "host remove", args: [name] }),
-	done: () => cockpit.location.go(["hosts"]),
+	goTo: () => ["hosts"],
 });
 
 export const hostActions = (host: Host): Record<"buttons" | "menu", ActionSet> => ({

@@ -1,29 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Moves disks to new storage, and restores what cannot be read.
-import type { Finding, PlannedDisk } from "../cli/recovery";
-import type { Change, Lun, Version } from "../cli/results";
+import type { Lun, Version } from "../cli/results";
 import { query } from "../cli/run";
 import { available, loadStorage, type Storage } from "../cli/storage";
 import { some } from "../format";
 import { type Choice, type Field, flag, type Form, given, type Values } from "../forms/form";
 import { OTHER_STORE, storeText } from "../forms/storageInputs";
 import { MORE_STORAGE } from "./fields";
-
-interface ReplacedDisk extends Omit<PlannedDisk, "fate"> {
-	fate: PlannedDisk["fate"] | "moved";
-	old_path: string;
-	readable: boolean;
-	version?: string;
-	snapshots?: { name: string }[];
-	unreadable_bytes?: number;
-}
-
-interface Replacement {
-	luns: ReplacedDisk[];
-	findings: Finding[];
-	/** It was interrupted, or is still running. */
-	installed?: boolean;
-}
+import { nextSteps, type ReplacedDisk, type Replacement, reviewPlan } from "./replacePlan";
 
 /** A device or a directory with disks in trouble, or the file of a disk that the user has chosen. */
 interface Loss {
@@ -78,26 +62,6 @@ function placeArguments({ place, disks, isDirectory }: Loss, n: number, values: 
 	return [isDirectory ? `${place}=${to}` : `${disks[0]}=${to}/${disks[0]}.img`, ...choices];
 }
 
-function describeDisk({ name, fate, old_path, readable, snapshots = [], version, source, path, device, unreadable_bytes }: ReplacedDisk) {
-	const to = `to ${path}${device === undefined ? "" : ", which is overwritten"}`;
-	const backup = `version ${version} in ${source}`;
-	if (fate === "restored")
-		return `Restore ${name} from ${backup} ${to}.`;
-	const older = [...snapshots.map(each => `snapshot ${each.name}`), ...version ? [backup] : []];
-	const [first, ...others] = readable ? [old_path, ...older] : older;
-	const unreadable = unreadable_bytes ? `The ${unreadable_bytes} bytes that could not be read` : "Any unreadable ranges";
-	return `Copy ${name} from ${first} ${to}. `
-		+ `${unreadable} would ${others.length ? `come from ${others.join(", or else ")}` : "become zeroes, because there is no backup"}.`;
-}
-
-function describe(result: Change): Change {
-	const { luns, findings } = result as Replacement;
-	return {
-		steps: luns.filter(disk => ["restored", "moved"].includes(disk.fate)).map(describeDisk),
-		warnings: findings.map(finding => finding.text),
-	};
-}
-
 /** Without arguments the plan has obstacles, but lists the disks in trouble. Throws a Failure if there is no disk to move. */
 export async function replaceDrive(from?: { source: string; version: Version }, chosen?: Lun): Promise<Form> {
 	const sources = from?.source.includes("/") ? [from.source] : []; // the command reads the destinations of all jobs
@@ -110,10 +74,10 @@ export async function replaceDrive(from?: { source: string; version: Version }, 
 	const isNew = (values: Values) => !values.resume;
 	const resume: Field = { name: "resume", label: "Continue the unfinished move as planned", type: "checkbox", initial: "on" };
 	return {
-		title: "Move disks to new storage", verb: "Move", confirm: "move", plan: describe,
-		text: "Holdfast copies all that can be read, and leaves the old storage unchanged. A disk that cannot be read at all gets its "
-			+ "backup, and loses later writes: if its drive is only disconnected, reconnect it instead. The disks are offline "
-			+ "meanwhile, and keep their unique IDs, LUN numbers and reservations.",
+		title: "Move disks to new storage", verb: "Move", confirm: "move", plan: reviewPlan, next: nextSteps,
+		text: "Disks keep their unique IDs, LUN numbers and reservations. The review says whether hosts can use them meanwhile. A disk "
+			+ "that cannot be read at all gets its backup, and loses later writes: if its drive is only disconnected, reconnect it "
+			+ "instead.",
 		fields: [
 			...plan?.installed ? [resume] : [],
 			...lost.flatMap((loss, n) => placeFields(loss, n, storage)),
@@ -141,6 +105,5 @@ export async function replaceDrive(from?: { source: string; version: Version }, 
 			options: [...given(values, "--at"), ...FLAGS.flatMap(name => flag(values, name))],
 			args: values.resume ? [] : [...sources, ...lost.flatMap((loss, n) => placeArguments(loss, n, values))],
 		}),
-		next: "If a disk is still offline, bring it online once no host has its old mount. Then hosts can use the disks again.",
 	};
 }

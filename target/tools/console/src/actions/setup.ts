@@ -56,7 +56,7 @@ const setUpForm = (networks: string[], storage: Storage): Form => ({
 		return { name: "init", options: [...given({ ...values, "--data-dir": directory }, "--platform", "--data-dir"), ...repeated] };
 	},
 	followUp: START,
-	done: () => cockpit.location.go(["hosts"]),
+	goTo: () => ["hosts"],
 });
 
 export const setUp = async () => setUpForm(await completions("init --network"), await loadStorage());

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Change, LunDetails } from "../cli/results";
+import type { Change, LunDetails, Snapshot } from "../cli/results";
 import { ask } from "../cli/run";
-import { duration } from "../format";
+import { dated, duration } from "../format";
 import { edited, type Field, flag, type Form, given, type Values } from "../forms/form";
 import { intervals, nameField, recoveryTargetField } from "./fields";
 
-export const UNMOUNT_FIRST = "First detach the disk from all Linux hosts, or take it offline in the Windows cluster: "
+/** taken: the time of the data that the disk gets. */
+export const replacesData = (lun: string, taken: string | null) =>
+	`This replaces all data of ${lun} with that of ${dated(taken)}, so the disk loses all later writes. `
+	+ "First detach the disk from all Linux hosts, or take it offline in the Windows cluster: "
 	+ "a host that keeps its device cannot write to it afterwards. Hosts cannot use the disk meanwhile.";
 
 export const NO_SNAPSHOT: Field = {
@@ -43,9 +46,9 @@ export const cloneSnapshot = async (lun: string, snapshot: string): Promise<Form
 	next: "Run the script of the recovery host there, or rescan its disks.",
 });
 
-export const rollBack = (lun: string, snapshot: string): Form => ({
+export const rollBack = (lun: string, { name: snapshot, time }: Snapshot): Form => ({
 	title: `Roll ${lun} back to ${snapshot}`, verb: "Roll back", confirm: lun,
-	text: `This replaces all data of ${lun}. ${UNMOUNT_FIRST}`,
+	text: replacesData(lun, time),
 	fields: [NO_SNAPSHOT],
 	effects: async () => (await ask<Change>("lun offline --dry-run", lun)).effects ?? [],
 	command: values => ({

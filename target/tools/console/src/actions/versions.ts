@@ -2,10 +2,11 @@
 // A source is a backup job or a destination.
 import type { Host, Lun, Version } from "../cli/results";
 import { ask, completions } from "../cli/run";
+import { dated } from "../format";
 import { choices, type Field, flag, type Form, given } from "../forms/form";
 import { nameField, recoveryTargetField, targetChoices } from "./fields";
 import { replaceDrive } from "./replace";
-import { NO_SNAPSHOT, UNMOUNT_FIRST } from "./snapshots";
+import { NO_SNAPSHOT, replacesData } from "./snapshots";
 
 export const versionId = (version: Version) => `${version.lun}@${version.name}`;
 
@@ -33,24 +34,20 @@ export const restoreCopy = async (source: string, version: Version): Promise<For
 });
 
 export async function openVersion(source: string, version: Version): Promise<Form> {
-	const names = (await ask<{ hosts: Host[] }>("host list")).hosts.map(host => host.name);
+	const { hosts } = await ask<{ hosts: Host[] }>("host list");
+	const outsider = hosts.filter(host => !host.group).at(-1) ?? hosts.at(-1);
 	return {
 		title: `Open ${versionId(version)} as a temporary disk`, verb: "Open",
 		text: "One host gets this version at once, without a restore. Its writes never reach the backup.",
 		fields: [nameField(`${version.lun}-backup`), {
-			name: "host", label: "Host", type: "select", choices: choices(names), initial: names.at(-1), required: true,
+			name: "host", label: "Host", type: "select", choices: choices(hosts.map(host => host.name)), initial: outsider?.name,
+			required: true,
 			help: "The copy has the signature of the original, so choose a host outside the cluster. You can add one on the tab Hosts.",
 		}],
 		command: values => ({ name: "backup open", args: [source, versionId(version), values.host, values.name] }),
-		next: "Log in to the new target on that host, and copy what you need. Then close the disk on the tab Backups.",
+		goTo: values => ["disks", values.name],
 	};
 }
-
-export const closeTemporary = (name: string): Form => ({
-	title: `Close ${name}`, verb: "Close disk",
-	text: "This removes the temporary disk and its target, and discards its writes. The backup is not affected.",
-	command: () => ({ name: "backup close", args: [name] }),
-});
 
 const WITH_WWID: Field = {
 	name: "--with-wwid", label: "Also restore its unique ID (WWID)", type: "checkbox",
@@ -75,7 +72,8 @@ export async function restoreInPlace(source: string, version: Version): Promise<
 	];
 	return {
 		title: `Restore ${versionId(version)} in place`, verb: "Restore", dryRun: "slow", confirm: lun,
-		text: exists ? `This replaces all data of ${lun}. ${UNMOUNT_FIRST}` : `This server has no disk ${lun}, so it is added again.`,
+		text: exists ? replacesData(lun, version.time)
+			: `This server has no disk ${lun}, so it is added again with its data of ${dated(version.time)}.`,
 		fields: [...fields, salvage(version)],
 		quickCheck: exists ? { name: "lun offline", args: [lun] } : undefined,
 		command: values => ({

@@ -25,6 +25,22 @@ export interface PathCount {
 	expected_paths: number;
 }
 
+export interface TemporaryDisk {
+	name: string;
+	version: string;
+	target: string;
+	host: string | null;
+}
+
+export interface Preemption {
+	initiator: string;
+	/** The host was fenced. */
+	abort: boolean;
+	luns: string[];
+	by: string;
+	time_ms: number;
+}
+
 export interface Status {
 	version: string;
 	uptime_s: number;
@@ -35,11 +51,12 @@ export interface Status {
 	slow_modes?: { kind: string; count: number; luns: string[]; text: string; advice: string }[];
 	stores: { name: string; size: number | null; used: number | null; free: number | null; promised: number; luns: number }[];
 	hosts: { list: (PathCount & { host: string | null; initiator: string })[] };
+	preempted?: Preemption[];
 	load: Record<"read" | "write", { bytes: number; latency: { count: number; sum_us: number } }>;
 	backups: {
 		jobs: Backup[];
 		without_backup?: string[];
-		temporary?: { name: string; version: string; target: string; host: string | null }[];
+		temporary?: TemporaryDisk[];
 	};
 	cluster: object | null;
 }
@@ -190,6 +207,7 @@ export interface Pair {
 }
 
 export interface Effect {
+	effect?: string;
 	text: string;
 	force: boolean;
 }
@@ -208,5 +226,6 @@ export interface Change {
 	key?: string;
 	text?: string;
 	extension?: string;
+	once?: boolean;
 	file?: string;
 }

@@ -80,7 +80,9 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 						))}
 					</fieldset>
 					<div id="change-outcome" className="stack" aria-live="polite">
-						{reviewed && <Preview step={step} commands={form.followUp ? [command, form.followUp] : [command]} />}
+						{(reviewed || step.preview) && (
+							<Preview step={step} commands={form.followUp ? [command, form.followUp] : [command]} />
+						)}
 						{reviewed && needsForce && (
 							<FieldRow field={{ name: "force", type: "checkbox", label: "Apply it despite this warning" }}
 								value={consent.force} onChange={force => setConsent({ ...consent, force })} />

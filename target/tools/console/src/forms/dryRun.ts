@@ -3,7 +3,7 @@
 import { type Command, withOption } from "../cli/command";
 import type { Change } from "../cli/results";
 import { type Failure, type OnProgress, query } from "../cli/run";
-import type { Form } from "./form";
+import type { Form, Values } from "./form";
 
 export interface DryRun {
 	preview?: Change;
@@ -40,10 +40,10 @@ async function askCommand(plain: Command, onProgress?: OnProgress): Promise<DryR
 	return error ? { error } : { preview: { ...result, warnings: [...(result.warnings ?? []), ...notices] }, objection };
 }
 
-export async function dryRun(form: Form, command: Command, onProgress?: OnProgress): Promise<DryRun> {
+export async function dryRun(form: Form, values: Values, command: Command, onProgress?: OnProgress): Promise<DryRun> {
 	const own = form.dryRun === "none" ? {} : await askCommand(command, onProgress);
 	if (own.preview && form.plan)
-		return { preview: { ...form.plan(own.preview), id: own.preview.id } };
+		return form.plan(own.preview, values).catch((error: Failure) => ({ error }));
 	if (own.error || !form.effects)
 		return own;
 	return form.effects().then(effects => ({ ...own, preview: { ...own.preview, effects } }), (error: Failure) => ({ error }));

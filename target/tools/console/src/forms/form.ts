@@ -2,6 +2,7 @@
 // A form describes one change as data. FormDialog shows it, and useChange runs it. The command line judges all values.
 import type { Command } from "../cli/command";
 import type { Change, Effect } from "../cli/results";
+import type { Failure } from "../cli/run";
 
 /** By the fields' names, in the syntax of the command line. A field that is not shown has "". */
 export type Values = Record<string, string>;
@@ -47,8 +48,11 @@ export interface Form {
 	followUp?: Command;
 	/** "none": the command has none. "slow": it reads all data, so the user may skip it. */
 	dryRun?: "none" | "slow";
-	/** For a command that applies only the plan of its dry run: turns that plan into the preview. */
-	plan?: (result: Change) => Change;
+	/**
+	 * For a command that applies only the plan of its dry run: turns that plan into the preview. With an error, the plan is shown, but
+	 * cannot be applied yet. Throws a Failure.
+	 */
+	plan?: (result: Change, values: Values) => Promise<{ preview: Change; error?: Failure }>;
 	/** Gives the preview if the user skips a slow dry run. */
 	quickCheck?: Command;
 	/** For a command whose dry run does not report them. Throws a Failure. */
@@ -56,8 +60,11 @@ export interface Form {
 	/** The name that must be typed, because data is at stake. */
 	confirm?: string | ((values: Values) => string | undefined);
 	/** What the user does next. The report of the success then stays until it is closed. */
-	next?: string;
+	next?: string | ((result: Change) => string);
+	/** Takes the result of a success, also in the background. */
 	done?: (result: Change, values: Values) => void;
+	/** The page that follows a success, unless the user has left the dialog. */
+	goTo?: (values: Values) => string[] | undefined;
 }
 
 export const choices = (names: string[]) => names.map((name): Choice => [name, name]);

@@ -42,7 +42,7 @@ export function useChange(form: Form, values: Values, close: () => void, revokeC
 
 	async function check(asked = plain) {
 		const { isAwaited, onProgress } = begin({ name: "checking" });
-		const outcome = await dryRun(form, asked, onProgress);
+		const outcome = await dryRun(form, values, asked, onProgress);
 		if (isAwaited())
 			setStep({ name: outcome.error ? "editing" : "reviewing", ...outcome });
 	}
@@ -52,7 +52,7 @@ export function useChange(form: Form, values: Values, close: () => void, revokeC
 		const reviewed = effectTexts(step.preview);
 		if (!reviewed || form.dryRun === "slow")
 			return undefined;
-		const now = await dryRun(form, plain);
+		const now = await dryRun(form, values, plain);
 		if (now.error)
 			return { ...first, ...now };
 		const isOutdated = effectTexts(now.preview)?.some(text => !reviewed.includes(text));
@@ -75,15 +75,19 @@ export function useChange(form: Form, values: Values, close: () => void, revokeC
 			setStep(own.code === "needs_force" ? { ...step, error: undefined, objection: error } : { ...first, error });
 			return;
 		}
-		if (error)
+		if (error) {
 			reportFailure(form.title, error);
-		else
-			reportSuccess(form.title, { note: result.note, warnings, next: form.next });
-		if (isAwaited()) {
-			close();
-			if (!error)
-				form.done?.(result, values);
+		} else {
+			const next = typeof form.next === "function" ? form.next(result) : form.next;
+			form.done?.(result, values);
+			reportSuccess(form.title, { note: result.note, warnings, next });
 		}
+		if (!isAwaited())
+			return;
+		close();
+		const page = error ? undefined : form.goTo?.(values);
+		if (page)
+			cockpit.location.go(page);
 	}
 
 	/** Stops waiting. A change continues, but the job of a dry run is cancelled. */

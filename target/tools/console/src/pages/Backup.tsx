@@ -27,7 +27,7 @@ const Versions = ({ source }: { source: string }) => (
 						"Stored": sizeColumn<Version>(version => version.stored),
 					}} actions={version => (
 						<Actions buttons={{
-							"Open as temporary disk": () => openVersion(source, version),
+							"Open as temporary disk": !version.witness && (() => openVersion(source, version)),
 							"Restore as new disk": () => restoreCopy(source, version),
 						}} menu={{
 							"Restore in place": () => restoreInPlace(source, version),
@@ -43,8 +43,9 @@ const Versions = ({ source }: { source: string }) => (
 /** source: the name of a job, or a destination. */
 export function BackupPage({ source, jobs }: { source: string; jobs: Backup[] }) {
 	const job = jobs.find(({ name }) => name === source);
+	const isOpened = openedDestinations.useValue().includes(source);
 	// Listing a destination creates a connection, which a link from elsewhere must not cause.
-	if (!job && !openedDestinations.has(source))
+	if (!job && !isOpened)
 		return <p>There is no such job. For a destination, use “Open a destination” on the tab Backups.</p>;
 	return (
 		<>

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { Alert } from "@patternfly/react-core";
-import { useState } from "react";
-import { addBackup, backupActions, openDestination, showKey } from "../actions/backups";
-import { closeTemporary } from "../actions/versions";
+import { addBackup, backupActions, openDestination, openedDestinations, showKey, sshKey } from "../actions/backups";
+import { temporaryButtons } from "../actions/temporary";
 import type { Backup, Status } from "../cli/results";
 import { some } from "../format";
 import { Actions } from "../forms/Actions";
@@ -17,8 +16,8 @@ export const BackupState = ({ job }: { job: Backup }) =>
 	(job.running ? <State state="running" /> : <State state={job.state} text={job.state === "none" ? "No version yet" : undefined} />);
 
 export function BackupsPage({ backups: { jobs, without_backup = [], temporary = [] } }: { backups: Status["backups"] }) {
-	const [key, setKey] = useState<string>();
-	const buttons = { "Add backup job": addBackup, "Get SSH key": () => showKey(setKey), "Open a destination": openDestination };
+	const key = sshKey.useValue(), destinations = openedDestinations.useValue();
+	const buttons = { "Add backup job": addBackup, "Get SSH key": showKey, "Open a destination": openDestination };
 	return (
 		<Section title="Backup jobs" actions={<Actions isPrimary buttons={buttons} />}>
 			{key && (
@@ -35,13 +34,14 @@ export function BackupsPage({ backups: { jobs, without_backup = [], temporary = 
 					"Destination": job => job.to,
 					"Newest version": timeColumn<Backup>(job => job.last_success),
 				}} actions={job => <Actions {...backupActions(job)} />} />
+			{destinations.map(to => <p key={to}>Opened destination: <PageLink page="backups" name={to} /></p>)}
 			{temporary.length > 0 && (
 				<List noun="temporary disks" rows={temporary} id={disk => disk.name} empty="" columns={{
 					"Temporary disk": disk => <PageLink page="disks" name={disk.name} />,
 					"Version": disk => disk.version,
 					"Host": disk => disk.host,
 					"Target": disk => disk.target,
-				}} actions={disk => <Actions buttons={{ "Close disk": () => closeTemporary(disk.name) }} />} />
+				}} actions={disk => <Actions buttons={temporaryButtons(disk)} />} />
 			)}
 			{without_backup.length > 0 && <Alert isInline isPlain variant="info" title={`Without a backup: ${some(without_backup)}`} />}
 		</Section>

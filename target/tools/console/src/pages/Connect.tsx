@@ -5,32 +5,55 @@ import { type Script, scriptFile } from "../actions/hosts";
 import { Copyable } from "../widgets/Copyable";
 import { Section } from "../widgets/Section";
 
-const OnWindows = ({ file }: { file: string }) => (
+const commandFor = (script: Script) => (script.extension === "ps1"
+	? `powershell -ExecutionPolicy Bypass -File "$HOME\\Downloads\\${scriptFile(script)}"`
+	: `sudo sh ${scriptFile(script)}`);
+
+const OnWindows = ({ script }: { script: Script }) => (
 	<>
-		<li>Give the host its final name and join it to the domain first, because both can change its IQN.</li>
-		<li>Put {file} into your Downloads folder on the host, in place of any older copy.</li>
+		{!script.once && <li>Give the host its final name and join it to the domain first, because both can change its IQN.</li>}
+		<li>Put {scriptFile(script)} into your Downloads folder on the host, in place of any older copy.</li>
 		<li>
 			Open Windows PowerShell there with “Run as administrator”, and paste this line:
-			<Copyable text={`powershell -ExecutionPolicy Bypass -File "$HOME\\Downloads\\${file}"`} />
+			<Copyable text={commandFor(script)} />
 			<span className="subtle">
 				Windows blocks a downloaded script that is not signed. This allows it for one run. If a Group Policy still blocks it,
 				select “Unblock” in the file's properties, or have it signed.
 			</span>
 		</li>
-		<li>Whenever the script asks for a restart, restart and run the line again. A new host with several paths needs two restarts.</li>
+		{!script.once && (
+			<li>
+				Whenever the script asks for a restart, restart and run the line again. A new host with several paths needs two restarts.
+			</li>
+		)}
 	</>
 );
 
-const OnLinux = ({ file }: { file: string }) => (
-	<li>Copy {file} to the host, and run it in that directory. As root, leave out “sudo”.<Copyable text={`sudo sh ${file}`} /></li>
+const OnLinux = ({ script }: { script: Script }) => (
+	<li>
+		Copy {scriptFile(script)} to the host, and run it in that directory. As root, leave out “sudo”.
+		<Copyable text={commandFor(script)} />
+	</li>
+);
+
+const AfterOneLogin = ({ script }: { script: Script }) => (
+	<>
+		<li>Copy what you need from the new disk. Never initialize it, or add it to a cluster.</li>
+		<li>
+			Unmount the disk or take it offline, and log out. Then delete the file: it contains the CHAP secret.
+			<Copyable text={`${commandFor(script)} ${script.extension === "ps1" ? "-Logout" : "--logout"}`} />
+		</li>
+	</>
 );
 
 export const RunScript = ({ script }: { script: Script }) => (
 	<Section title={`Run the script on ${script.host}`}>
 		<Content component="ol">
-			{script.extension === "ps1" ? <OnWindows file={scriptFile(script)} /> : <OnLinux file={scriptFile(script)} />}
-			<li>If it reports another IQN, select “Edit” in the host's menu here, correct it, and download the script again.</li>
-			<li>When the host's paths appear here, delete the file: it contains the CHAP secret.</li>
+			{script.extension === "ps1" ? <OnWindows script={script} /> : <OnLinux script={script} />}
+			<li>If it reports another IQN, edit the host on the tab Hosts, and download the script again.</li>
+			{script.once
+				? <AfterOneLogin script={script} />
+				: <li>When the host's paths appear here, delete the file: it contains the CHAP secret.</li>}
 		</Content>
 	</Section>
 );

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { diskMenu, growDisk } from "../actions/disks";
-import type { LunDetails } from "../cli/results";
+import { lastDownload } from "../actions/hosts";
+import { temporaryButtons } from "../actions/temporary";
+import type { LunDetails, TemporaryDisk } from "../cli/results";
 import { useQuery } from "../cli/useQuery";
 import { size, some } from "../format";
 import { Actions } from "../forms/Actions";
@@ -9,6 +11,7 @@ import { Facts } from "../widgets/Facts";
 import { Lines } from "../widgets/Lines";
 import { Loaded, Section } from "../widgets/Section";
 import { State } from "../widgets/State";
+import { RunScript } from "./Connect";
 import { limitsText } from "./Disks";
 import { Registrations } from "./Reservations";
 import { Snapshots } from "./Snapshots";
@@ -31,16 +34,37 @@ function DiskFacts({ lun }: { lun: LunDetails }) {
 	);
 }
 
-export const DiskPage = ({ name }: { name: string }) => (
-	<Loaded query={useQuery<{ luns: LunDetails[] }>({ name: "lun show", args: [name] })}>
-		{({ luns: [lun] }) => (
-			<>
-				<Section title={lun.name} actions={<Actions buttons={{ "Grow": () => growDisk(lun) }} menu={diskMenu(lun)} />}>
-					<DiskFacts lun={lun} />
-				</Section>
-				{lun.type === "data" && <Snapshots lun={lun} />}
-				<Registrations name={lun.name} />
-			</>
-		)}
-	</Loaded>
+function Temporary({ lun, disk }: { lun: LunDetails; disk: TemporaryDisk }) {
+	const script = lastDownload.useValue();
+	return (
+		<>
+			{script?.lun === lun.name && <RunScript script={script} />}
+			<Section title={lun.name} actions={<Actions isPrimary buttons={temporaryButtons(disk)} />}>
+				<p>
+					This temporary disk has the backup version {disk.version}. Run its script on the host, and copy what you need. Then
+					close the disk.
+				</p>
+				<DiskFacts lun={lun} />
+			</Section>
+		</>
+	);
+}
+
+const Permanent = ({ lun }: { lun: LunDetails }) => (
+	<>
+		<Section title={lun.name} actions={<Actions buttons={{ "Grow": () => growDisk(lun) }} menu={diskMenu(lun)} />}>
+			<DiskFacts lun={lun} />
+		</Section>
+		{lun.type === "data" && <Snapshots lun={lun} />}
+		<Registrations name={lun.name} />
+	</>
 );
+
+export function DiskPage({ name, temporary }: { name: string; temporary: TemporaryDisk[] }) {
+	const disk = temporary.find(each => each.name === name);
+	return (
+		<Loaded query={useQuery<{ luns: LunDetails[] }>({ name: "lun show", args: [name] })}>
+			{({ luns: [lun] }) => (disk ? <Temporary lun={lun} disk={disk} /> : <Permanent lun={lun} />)}
+		</Loaded>
+	);
+}

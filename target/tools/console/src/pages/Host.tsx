@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { hostActions, isWindows, lastDownload } from "../actions/hosts";
-import type { Host, Path } from "../cli/results";
+import type { Host, Path, Status } from "../cli/results";
 import { useQuery } from "../cli/useQuery";
 import { shortName, some, time } from "../format";
 import { Actions } from "../forms/Actions";
@@ -10,6 +10,7 @@ import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
 import { PathState, State } from "../widgets/State";
 import { RunScript } from "./Connect";
+import { fences, FencesAlert } from "./Fences";
 
 const Paths = ({ host }: { host: string }) => (
 	<Section title="Paths">
@@ -30,16 +31,17 @@ const Paths = ({ host }: { host: string }) => (
 
 function Steps({ host }: { host: Host }) {
 	const script = lastDownload.useValue();
-	if (script?.host === host.name)
+	if (script?.host === host.name && !script.lun)
 		return <RunScript script={script} />;
 	return host.state !== "ok" && <RunScript script={{ host: host.name, extension: isWindows(host) ? "ps1" : "sh" }} />;
 }
 
-export const HostPage = ({ name }: { name: string }) => (
+export const HostPage = ({ name, status }: { name: string; status: Status }) => (
 	<Loaded query={useQuery<{ hosts: Host[] }>({ name: "host show", args: [name] })}>
 		{({ hosts: [host] }) => (
 			<>
 				<Section title={host.name} actions={<Actions {...hostActions(host)} />}>
+					<FencesAlert of={fences(status, host.initiators)} />
 					<Facts facts={{
 						"State": <PathState host={host} />,
 						"IQN": host.initiators.join(", "),

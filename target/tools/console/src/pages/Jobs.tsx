@@ -9,10 +9,19 @@ import type { Form } from "../forms/form";
 import { JobProgress } from "../widgets/JobProgress";
 import { Section } from "../widgets/Section";
 
-const describe = (job: Job) => (job.luns.length ? `${job.kind}: ${some(job.luns)}` : job.kind);
+const MOVE = "storage replace";
+
+function describe({ kind, luns }: Job) {
+	if (kind === MOVE)
+		return `moving ${some(luns)} to new storage`;
+	return luns.length ? `${kind}: ${some(luns)}` : kind;
+}
+
+const awaitsSwitch = ({ kind, done, total }: Job) => kind === MOVE && total > 0 && done === total;
 
 const cancel = (job: Job): Form => ({
 	title: `Stop ${describe(job)}`, verb: "Stop job", dryRun: "none",
+	text: job.kind === MOVE ? "The disk stays on its old storage, and hosts keep using it. The copy so far is discarded." : undefined,
 	command: () => ({ name: "job cancel", args: [String(job.job)] }),
 });
 
@@ -29,7 +38,7 @@ export function Jobs() {
 		<Section title="Running jobs">
 			{jobs.map(job => (
 				<div key={job.job} className="heading">
-					<JobProgress {...job} text={describe(job)} />
+					<JobProgress {...job} text={describe(job) + (awaitsSwitch(job) ? ": copied, waiting to switch" : "")} />
 					<Actions buttons={{ "Stop": job.kind !== "lun delete" && (() => cancel(job)) }} />
 				</div>
 			))}

@@ -9,6 +9,7 @@ import { PageLink } from "../widgets/links";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
 import { PathState } from "../widgets/State";
+import { FencedLabel, fences } from "./Fences";
 import { Load } from "./Load";
 import { Problems } from "./Problems";
 import { NO_WITNESS, Owner } from "./Witness";
@@ -48,7 +49,10 @@ export function OverviewPage({ status }: { status: Status }) {
 					<List noun="hosts" rows={[...status.hosts.list].sort(worstFirst)} id={host => `${host.host} ${host.initiator}`}
 						perPage={8} empty="Add one on the tab Hosts, and run its script." columns={{
 							"Host": ({ host, initiator }) => (host ? <PageLink page="hosts" name={host} /> : initiator),
-							"Paths": { cell: host => <PathState host={host} />, sortBy: host => WORST_FIRST.indexOf(host.state) },
+							"Paths": {
+								cell: host => <><PathState host={host} /><FencedLabel of={fences(status, [host.initiator])} /></>,
+								sortBy: host => WORST_FIRST.indexOf(host.state),
+							},
 						}} />
 				</Section>
 				<Section title="Witness" actions={<a href="#/witness">Why did the cluster fail over?</a>}>

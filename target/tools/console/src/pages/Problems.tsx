@@ -11,6 +11,7 @@ import { Go } from "../widgets/Go";
 import { List } from "../widgets/List";
 import { Section } from "../widgets/Section";
 import { State } from "../widgets/State";
+import { fences, FencesAlert } from "./Fences";
 
 const rank = (problem: Problem) => (problem.acknowledged ? 2 : problem.level === "critical" ? 0 : 1);
 const sentence = (text?: string | null) => text && text.charAt(0).toUpperCase() + text.slice(1);
@@ -42,8 +43,10 @@ function Description({ problem, status }: { problem: Problem; status: Status }) 
 
 export function Problems({ status }: { status: Status }) {
 	const summary = `Holdfast ${status.version} · ${count(status.luns.total, "disk")} · ${count(status.sessions, "session")}`;
+	const fenced = fences(status);
 	return (
 		<Section title="Health" actions={<span className="subtle">{summary}</span>}>
+			<FencesAlert of={fenced} />
 			{status.problems.length ? (
 				<List noun="problems" rows={[...status.problems].sort((a, b) => rank(a) - rank(b))} perPage={8} empty=""
 					id={problem => `${problem.key} ${problem.subject}`} columns={{
@@ -54,7 +57,7 @@ export function Problems({ status }: { status: Status }) {
 						},
 						"Since": timeColumn<Problem>(problem => problem.since),
 					}} actions={problem => <Actions buttons={acknowledgeButton(problem)} />} />
-			) : <Alert isInline isPlain variant="success" title="No problems" />}
+			) : <Alert isInline isPlain variant="success" title={fenced.length ? "The server itself is healthy" : "No problems"} />}
 		</Section>
 	);
 }

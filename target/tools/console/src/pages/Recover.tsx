@@ -5,13 +5,14 @@ import { ANSWERS, beginRecovery, choose, type Draft, drafts, recoverCommand, rev
 import type { Copy, Mapping, PartialPlan, Plan, Survey } from "../cli/recovery";
 import type { Failure } from "../cli/run";
 import { ONCE, type Query, refresh, useQuery } from "../cli/useQuery";
+import { dated } from "../format";
 import { Copyable } from "../widgets/Copyable";
 import { FailureAlert } from "../widgets/FailureAlert";
 import { StorageLink } from "../widgets/Go";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
 import { Ask, Entry, Notes } from "./RecoveryFindings";
-import { dated, RecoveryPlan } from "./RecoveryPlan";
+import { RecoveryPlan } from "./RecoveryPlan";
 
 const SOURCE = "Directory or backup server";
 

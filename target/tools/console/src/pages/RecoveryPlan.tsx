@@ -3,7 +3,7 @@
 import { Button, Checkbox, ExpandableSection } from "@patternfly/react-core";
 import { applyPlan, type Draft, overwrites, revise } from "../actions/recovery";
 import type { Plan, PlannedDisk } from "../cli/recovery";
-import { count, shortName, time } from "../format";
+import { dated, shortName } from "../format";
 import { Actions } from "../forms/Actions";
 import { sizeColumn } from "../widgets/columns";
 import { Facts } from "../widgets/Facts";
@@ -28,13 +28,7 @@ const FATES: Record<PlannedDisk["fate"], [state: string, label: string, data: st
 	unclear: ["failed", "Undecided", "Needs your answer above"],
 };
 
-export function dated(seconds: number) {
-	const minutes = Math.max(Math.floor((Date.now() / 1000 - seconds) / 60), 0), hours = Math.floor(minutes / 60);
-	const age = hours < 2 ? count(minutes, "minute") : hours < 72 ? count(hours, "hour") : count(Math.floor(hours / 24), "day");
-	return `${time(new Date(seconds * 1000).toJSON())} (${age} ago)`;
-}
-
-const dataLines = ({ fate, path, source, time: taken }: PlannedDisk) => [
+export const dataLines = ({ fate, path, source, time: taken }: PlannedDisk) => [
 	taken ? `As of ${dated(taken)}, from ${source}` : null,
 	FATES[fate][2],
 	fate === "missing" && path?.startsWith("/dev/") ? "If it has a backup, select “Change” and choose a new drive" : null,

@@ -25,9 +25,11 @@ export function Snapshots({ lun }: { lun: LunDetails }) {
 							"Taken": timeColumn<Snapshot>(snapshot => snapshot.time),
 							"State": snapshot => <State state={snapshot.state} />,
 							"Space": { cell: ({ used }) => (used === null ? "–" : size(used)), sortBy: ({ used }) => used },
-						}} actions={({ name }) => (
-							<Actions buttons={{ "Clone": () => cloneSnapshot(lun.name, name) }}
-								menu={{ "Roll back": () => rollBack(lun.name, name), "Delete": () => deleteSnapshot(lun.name, name) }} />
+						}} actions={snapshot => (
+							<Actions buttons={{ "Clone": () => cloneSnapshot(lun.name, snapshot.name) }} menu={{
+								"Roll back": () => rollBack(lun.name, snapshot),
+								"Delete": () => deleteSnapshot(lun.name, snapshot.name),
+							}} />
 						)} />
 				)}
 			</Loaded>

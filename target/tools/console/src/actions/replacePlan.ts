@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a plan of `storage replace` means for the data and for the hosts.
+import type { Finding, PlannedDisk } from "../cli/recovery";
+import type { Change, Effect, LunDetails } from "../cli/results";
+import { ask, type Failure } from "../cli/run";
+import { dated, some } from "../format";
+import type { Values } from "../forms/form";
+
+export interface ReplacedDisk extends Omit<PlannedDisk, "fate"> {
+	fate: PlannedDisk["fate"] | "moved";
+	old_path: string;
+	readable: boolean;
+	/** It is copied while hosts use it. */
+	stays_online?: boolean;
+	version?: string;
+	snapshots?: { name: string; time: number }[];
+	unreadable_bytes?: number;
+}
+
+export interface Replacement extends Change {
+	luns: ReplacedDisk[];
+	findings: Finding[];
+	/** It was interrupted, or is still running. */
+	installed?: boolean;
+}
+
+interface OnHosts {
+	effects: Effect[];
+	warnings?: string[];
+	/** Why the command would refuse the disk now. */
+	refusal?: string;
+}
+
+const changedDisks = (plan: Change) => (plan as Replacement).luns.filter(disk => ["restored", "moved"].includes(disk.fate));
+
+function describeDisk(disk: ReplacedDisk) {
+	const { name, old_path, snapshots = [], unreadable_bytes } = disk;
+	const to = `to ${disk.path}${disk.device === undefined ? "" : ", which is overwritten"}`;
+	const backup = `the backup of ${dated(disk.time ?? null)} in ${disk.source}`;
+	if (disk.fate === "restored")
+		return `Restore ${name} from ${backup} ${to}. All later writes are lost.`;
+	if (disk.stays_online)
+		return `Copy ${name} from ${old_path} ${to}, and then switch to the copy.`;
+	const older = [...snapshots.map(each => `snapshot ${each.name} of ${dated(each.time)}`), ...disk.version ? [backup] : []];
+	const [first, ...others] = disk.readable ? [old_path, ...older] : older;
+	const unreadable = unreadable_bytes ? `The ${unreadable_bytes} bytes that could not be read` : "Any unreadable ranges";
+	return `Copy ${name} from ${first} ${to}. ${disk.readable ? "" : "All later writes are lost. "}`
+		+ `${unreadable} would ${others.length ? `come from ${others.join(", or else ")}` : "become zeroes, because there is no backup"}.`;
+}
+
+async function whileServed({ name }: ReplacedDisk): Promise<OnHosts> {
+	const { luns: [{ access }] } = await ask<{ luns: LunDetails[] }>("lun show", name);
+	const hosts = some(access.flatMap(acl => acl.host ?? acl.initiator ?? [])) || "its hosts";
+	return { effects: [{ text: `${name} stays online for ${hosts}. It is slower during the copy, and pauses briefly.`, force: false }] };
+}
+
+/** The plan's --force accepts its doubts, and never overrides a disk's use, so no effect asks for it. */
+async function whileOffline({ name, readable }: ReplacedDisk, values: Values): Promise<OnHosts> {
+	const { effects = [], warnings, activity } = await ask<Change>("lun offline --dry-run", name);
+	const isRefused = activity?.in_use && (readable || values["--hosts-restarted"]);
+	const use = effects.find(({ effect }) => effect === "in_use");
+	return {
+		effects: effects.filter(each => !isRefused || each !== use).map(({ text }) => ({ text, force: false })),
+		warnings,
+		refusal: isRefused ? use?.text : undefined,
+	};
+}
+
+export async function reviewPlan(plan: Change, values: Values): Promise<{ preview: Change; error?: Failure }> {
+	const disks = changedDisks(plan);
+	const onHosts = await Promise.all(disks.map(disk => (disk.stays_online ? whileServed(disk) : whileOffline(disk, values))));
+	const [message, ...details] = onHosts.flatMap(({ refusal }) => refusal ?? []);
+	const advice = "Unmount it on all hosts, or take it offline in their cluster. Then review again.";
+	return {
+		preview: {
+			id: plan.id,
+			steps: disks.map(describeDisk),
+			effects: onHosts.flatMap(({ effects }) => effects),
+			warnings: [...(plan as Replacement).findings.map(({ text }) => text), ...onHosts.flatMap(({ warnings = [] }) => warnings)],
+		},
+		error: message ? { code: "in_use", message, details, advice } : undefined,
+	};
+}
+
+export const nextSteps = (result: Change) => (changedDisks(result).every(disk => disk.stays_online)
+	? "Hosts need no step. The old storage is no longer used for these disks."
+	: "If a disk is still offline, bring it online once no host has its old mount. Then hosts can use the disks again.");

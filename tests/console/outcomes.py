@@ -1,0 +1,174 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The console tells what a change will do, and a user can go on with what it shows afterwards."""
+import re
+
+from command import IQN, main, soon
+from console_fixture import NETWORKS, ROOT, SQL, ServerTest, holdfast, in_root, secret_in
+
+AGE = r" \(\d+ minutes? ago\)"
+
+
+class OutcomeTest(ServerTest):
+    def back_up(self, luns):
+        self.addCleanup(in_root, "rm", "-r", "/mnt/outcomes")
+        holdfast("backup", "add", "job", f"luns={luns}", "to=/mnt/outcomes", "manual=on")
+        holdfast("backup", "run", "job")
+
+    def visit(self, page):
+        self.ui.js(f"ui.frame().contentWindow.location.hash = '/{page}'")
+
+    def choices(self, label):
+        self.ui.wait(f"!!ui.input('{label}')")
+        return self.ui.js(f"[...ui.input('{label}').options].map(option => option.text.split(' ')[0])")
+
+    def downloaded(self, name):
+        file = self.ui.downloads / name
+        soon(lambda: file.exists() and file.stat().st_size)
+        self.addCleanup(file.unlink)
+        return file.read_text()
+
+
+class TemporaryDisks(OutcomeTest):
+    def test_a_recovery_host_reads_a_backup(self):
+        ui, writer = self.ui, self.connect("b")
+        writer.write(0, SQL, 1)
+        self.back_up("sql")
+        writer.write(0, SQL, 2)
+        ui.click("Hosts")
+        ui.click("Add host")
+        ui.review({"Name": "aid", "IQN": f"{IQN}:aid", "Group": "None"})
+        ui.apply("Add")
+        holdfast("host", "add", f"later={IQN}:later")
+        self.visit("backups/job")
+        ui.click("Open as temporary disk", "sql")
+        ui.review({})
+        ui.apply("Open")
+        ui.click("Download script", "sql-backup")
+        ui.apply("Download")
+        ui.sees("sudo sh connect-sql-backup.sh --logout")
+        ui.look("temporary-disk")
+        script, host = self.downloaded("connect-sql-backup.sh"), self.initiator()
+        target, address, user = re.search(r"(?s)for target in '(.*?)'.*?for portal in '(.*?):.*?username -v '(.*?)'", script).groups()
+        self.secrets.append(secret_in(script))
+        host.tell("address", address)
+        self.assertRegex(host.tell("login", target, f"{IQN}:aid", user, secret_in(script)), "^open")
+        self.assertEqual(host.read(0, {"lun": 0}), 1)
+        host.close()
+        soon(lambda: holdfast("status")["sessions"] == 2)
+        ui.click("Hosts")
+        self.assertIn(target, self.download_script("aid"))
+        ui.sees("sudo sh connect-aid.sh --logout")
+        self.visit("disks/sql-backup")
+        ui.click("Close disk")
+        ui.apply("Close disk")
+        ui.sees("Backup jobs")
+        self.assertEqual(holdfast("backup", "list")["temporary"], [])
+
+    def test_no_form_offers_what_a_temporary_disk_refuses(self):
+        ui = self.ui
+        self.add_recovery_target()
+        self.back_up("sql")
+        holdfast("snapshot", "create", "sql", "good")
+        holdfast("backup", "open", "job", "sql", "r")
+        ui.reload("disks/sql-backup")
+        ui.sees("This temporary disk")
+        self.assertNotRegex(ui.text(), "Grow|Take snapshot")
+        for page, action, row in ("disks/sql", "Clone", "good"), ("backups/job", "Restore as new disk", "sql"):
+            self.visit(page)
+            ui.click(action, row)
+            self.assertEqual(self.choices("Target"), ["data", "recovery", "quorum"])
+            ui.review({})
+            ui.sees(f"--target={IQN}:recovery")
+            ui.click("Cancel")
+        ui.menu("Edit", "job")
+        ui.sees("Single disks")
+        self.assertNotIn("sql-backup", ui.text())
+        ui.click("Cancel")
+        ui.click("Disks")
+        ui.click("More actions", "sql-backup")
+        ui.wait("ui.all('[role=menuitem]').map(item => item.textContent).join() === 'Download script,Close disk'")
+
+
+class Hosts(OutcomeTest):
+    def test_a_fence_and_the_removal_of_the_holder(self):
+        holdfast("host", "add", f"c={IQN}:c")
+        ui, b, c = self.ui, self.connect("b"), self.connect("c")
+        c.does("register", 0, SQL, 1)
+        b.does("register", 0, SQL, 2)
+        c.does("reserve", 0, SQL, 1, 5)
+        b.does("preempt", 0, SQL, 2, 1)
+        ui.sees("b fenced c at", "Health")
+        self.assertNotIn("No problems", ui.text())
+        ui.sees("Fenced", "c")
+        ui.look("fenced")
+        c.does("register", 0, SQL, 1)
+        ui.sees("No problems")
+        ui.click("Hosts")
+        ui.menu("Remove", "b")
+        ui.sees("keeps the reservation of b")
+        ui.sees("clear them on the tab Witness")
+        self.assertNotIn("loses the reservation", ui.text())
+        ui.fill({"Apply it despite this warning": True})
+        ui.look("remove-holder")
+        ui.apply("Remove")
+        ui.click("Witness")
+        ui.sees("Only registered hosts can write", "Reservations")
+        ui.menu("Clear reservation", "sql")
+        ui.confirm("Clear", "sql")
+        ui.apply("Clear")
+        ui.sees("No reservations")
+
+    def test_a_host_keeps_its_other_path(self):
+        ui = self.ui
+        holdfast("portal", "add", f"{NETWORKS[1]}/24")
+        host = self.connect("b", networks=NETWORKS)
+        ui.click("Networks")
+        ui.menu("Remove", "storage2")
+        ui.sees("the host keeps 1 path")
+        self.assertNotRegex(ui.text(), "refuses|could not log in")
+        ui.fill({"Apply it despite this warning": True})
+        ui.look("remove-network")
+        ui.apply("Remove")
+        host.write(0, SQL, 1)
+
+    def test_a_download_in_the_background(self):
+        ui, gate = self.ui, ROOT / "run/holdfast/go-on"
+        self.wrap_holdfast('case $* in *"host script"*) until [ -e /run/holdfast/go-on ]; do sleep 0.1; done ;; esac\n'
+                           'exec /usr/bin/holdfast "$@"')
+        ui.click("Hosts")
+        ui.click("Download script", "b")
+        ui.click("Download")
+        ui.click("Continue in the background")
+        ui.click("Disks")
+        gate.touch()
+        ui.sees("Download the script for b: done")
+        self.connect("b", script=self.downloaded("connect-b.sh"))
+        self.assertEqual(ui.js("ui.frame().contentWindow.location.hash"), "#/disks")
+
+
+class Restores(OutcomeTest):
+    def test_the_review_has_the_age_and_the_loss(self):
+        ui = self.ui
+        self.back_up("sql")
+        holdfast("snapshot", "create", "sql", "good")
+        for page, action, row in ("disks/sql", "Roll back", "good"), ("backups/job", "Restore in place", "sql"):
+            self.visit(page)
+            ui.menu(action, row)
+            ui.review({})
+            self.assertRegex(ui.text(), f"(?s){AGE}, so the disk loses all later writes.*goes offline for a")
+            ui.click("Cancel")
+
+    def test_the_review_of_a_move_from_a_backup(self):
+        ui = self.ui
+        self.back_up("vms")
+        ui.click("Disks")
+        ui.menu("Move to new storage", "vms")
+        ui.fill({"New storage for vms": "Another directory or device"})
+        ui.review({"Directory or device": "/srv/new", "Restore the backups instead of copying": True, "Accept doubts": True})
+        self.assertRegex(ui.text(), f"(?s)goes offline for a.*the backup of .*{AGE}.*All later writes are lost.*being written by a")
+        self.assertFalse(ui.can_click("Move"))
+        ui.look("move-in-use")
+
+
+if __name__ == "__main__":
+    main()
