@@ -1013,12 +1013,12 @@ like WRITE SAME with zeroes.
 
 Heartbeats and lease renewals, such as those of sanlock, sbd and OCFS2, go before the session's other
 queued commands. They count towards the limits, and get about half of the turns at most. Holdfast
-recognises them as commands that repeat a recent access to a single block, as reads within 2048
-blocks of that block, or as commands below 4 KiB among longer ones.
+recognises them as commands of up to 4 KiB that repeat a recent one or arrive among longer ones, and
+as reads within 8 MiB of such a write. So the first renewal of a session may wait like other
+commands.
 
-When a host's queued commands would take more than about 5 seconds at the limit (15 seconds in a
-session that uses only one LUN or writes heartbeats), further commands get TASK SET FULL. The host
-then queues them itself, so they do not time out.
+When a host's queued commands would take more than about 15 seconds at the limit, further commands
+get TASK SET FULL. The host then queues them itself, so they do not time out.
 
 # EXAMPLES
 

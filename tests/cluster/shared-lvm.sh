@@ -71,17 +71,17 @@ say "lvremove returns the volume's space"
 on b "$(guide proxmox-libvirt remove)"
 expect "MiB returned, rounded" $(((used - $(disk_used holdfast/vms) + M / 2) / M)) 16
 
-say "sanlock renews its lease under a rate limit, behind 14 s of reads"
+say "sanlock renews its lease under a rate limit, behind 10 s of reads"
 on b 'lvcreate -qn busy -L 64M vms'
-server 'holdfast lun set vms bandwidth=1M'
+server 'holdfast lun set vms bandwidth=3M'
 on b 'renewals() { sanlock client renewal -s lvm_vms; }
 	renewed() { [ "$(renewals | tail -n 1)" != "$last" ]; }
 	next_renewal() { last=$(renewals | tail -n 1); wait_for renewed; }
 	next_renewal
 	: >/var/log/sanlock.log
 	touch /run/reading
-	for part in $(seq 14); do
-		while [ -e /run/reading ]; do dd if=/dev/vms/busy of=/dev/null bs=1M skip=$((2 * part)) count=1 iflag=direct status=none; done &
+	for part in $(seq 24); do
+		while [ -e /run/reading ]; do dd if=/dev/vms/busy of=/dev/null bs=1280K skip=$((16 + part)) count=1 iflag=direct status=none; done &
 	done
 	next_renewal
 	next_renewal

@@ -207,7 +207,7 @@ CASE(zeroes_cost_no_bandwidth)
 
 /* ---- commands that wait ---- */
 
-static struct request *queued[128];
+static struct request *queued[180];
 
 /*
  * Sends n writes to a LUN 0 that has had a pause, and lets the daemon receive them. With iops: 10,
@@ -253,28 +253,11 @@ static void expect_accepted(const char *what, struct client *c, unsigned n, unsi
 		expect_answer("an accepted write", queued[i], SAM_GOOD, turn(i));
 }
 
-/* One write begins at once, and one is accepted when exactly 5 s of work wait. */
-CASE(task_set_full_after_5_s)
+/* One write begins at once, and one is accepted when exactly 15 s of work wait. */
+CASE(task_set_full_after_15_s)
 {
-	server_start((struct setup){ .lun = { "iops: 10" } });
-	expect_accepted("writes accepted", client_login("a", 1, LUNS), 90, 1 + 50 + 1);
-}
-
-CASE(task_set_full_after_15_s_with_one_lun)
-{
-	struct client *a;
-
 	server_start((struct setup){ "limits: {commands: 256}", { "iops: 10" } });
-	a = client_login("a", 1, 1);
-	/* These 40 and the 128 below do not fit into 15 s. */
-	for (unsigned i = 0; i < 40; i++)
-		send_read(a, 0, 0, 1);
-	queue_writes(a, 128);
-	for (unsigned i = 0; i < 128; i++)
-		if (40 + i < 1 + 150 + 1)
-			expect_answer("an accepted write", queued[i], SAM_GOOD, turn(40 + i));
-		else
-			expect_answer("a write too many", queued[i], SAM_TASK_SET_FULL, 0);
+	expect_accepted("writes accepted", client_login("a", 1, LUNS), 180, 1 + 150 + 1);
 }
 
 /* Commands that wait for limits leave a quarter of the command window to other LUNs. */
@@ -314,13 +297,15 @@ CASE(aborted_commands_do_not_count)
 {
 	struct client *a;
 
-	server_start((struct setup){ .lun = { "iops: 10" } });
+	server_start((struct setup){ "limits: {commands: 256}", { "iops: 10" } });
 	a = client_login("a", 1, LUNS);
-	queue_writes(a, 40);
+	for (unsigned i = 0; i < 40; i++)
+		send_write(a, 0, CASE_BLOCKS / 2 + 8 * i, 8, 0x11);
+	sim_run_on(2 * JITTER);
 	expect_answer("ABORT TASK SET", client_tmf(a, TMF_ABORT_TASK_SET, 0, NULL),
 		      TMF_RSP_COMPLETE, 0);
 	sim_run_on(2 * SLOT);
-	expect_accepted("writes accepted after an abort", a, 90, 1 + 50 + 1);
+	expect_accepted("writes accepted after an abort", a, 180, 1 + 150 + 1);
 }
 
 CASE(abort_task_does_not_wait)
@@ -395,52 +380,58 @@ CASE(head_of_queue_goes_first)
 
 /* ---- heartbeats ---- */
 
-enum { LEASE_AREA = 1024, LEASE_BLOCK = LEASE_AREA + 5, LEASE_PART = 1024 };
+/* Linux splits sanlock's read of 8 MiB. The sector is that of the last host. */
+enum { LEASE_AREA = 16384, LEASE_PART = 1024, LEASE_PARTS = 16, LEASE_SECTOR = LEASE_AREA + 15992 };
+enum { LEASE_BLOCK = 4001, VM_AREA = 65536 };
 
-/* As sanlock on a host that splits its read of 1 MiB. Returns how long the renewal took. */
+/* Returns how long it took. */
 static uint64_t renew_lease(struct client *c)
 {
 	const uint64_t began = sim_now;
-	struct request *part = send_read(c, 0, LEASE_AREA, LEASE_PART);
+	struct request *parts[LEASE_PARTS];
 
-	expect_good(send_read(c, 0, LEASE_AREA + LEASE_PART, LEASE_PART));
-	expect_good(part);
-	expect_good(send_write(c, 0, LEASE_BLOCK, 1, 0x33));
+	for (unsigned i = 0; i < LEASE_PARTS; i++)
+		parts[i] = send_read(c, 0, LEASE_AREA + i * LEASE_PART, LEASE_PART);
+	for (unsigned i = 0; i < LEASE_PARTS; i++)
+		expect_good(parts[i]);
+	expect_good(send_write(c, 0, LEASE_SECTOR, 8, 0x33));
 	return sim_now - began;
 }
 
-/* Before each renewal, the host queues 12 s of other commands. None of them is refused. */
-static void expect_renewals(struct setup s, bool write, uint16_t blocks, unsigned per_second,
-			    uint64_t most)
+/*
+ * Before each renewal, the host queues 10 s of other commands, at 10 a second. None of them is
+ * refused. Only the very first renewal would have to wait for them.
+ */
+static void expect_renewals(struct setup s, bool write, uint16_t blocks)
 {
-	const unsigned n = 12 * per_second;
+	enum { COMMANDS = 100 };
 	struct client *a;
 
-	s.blocks = 1 << 15;
+	s.blocks = 3 * VM_AREA;
 	server_start(s);
 	a = client_login("a", 1, LUNS);
 	renew_lease(a);
-	renew_lease(a);
 	for (unsigned round = 0; round < 3; round++) {
-		for (uint32_t i = 0, lba = CASE_BLOCKS / 2; i < n; i++, lba += blocks)
+		for (uint32_t i = 0, lba = VM_AREA + round * 8 * COMMANDS; i < COMMANDS;
+		     i++, lba += blocks)
 			queued[i] = write ? send_write(a, 0, lba, blocks, 1)
 					  : send_read(a, 0, lba, blocks);
 		sim_run_on(SLOT);
-		expect_time("a renewal", renew_lease(a), 0, most + JITTER);
-		for (unsigned i = 0; i < n; i++)
+		expect_time("a renewal", renew_lease(a), 0, (LEASE_PARTS + 2) * SLOT);
+		for (unsigned i = 0; i < COMMANDS; i++)
 			expect_good(queued[i]);
 	}
 }
 
-CASE(lease_renewal_passes_short_writes)
+CASE(lease_renewal_passes_writes_of_its_length)
 {
-	expect_renewals((struct setup){ .lun = { "iops: 10" } }, true, 8, 10, 3 * SLOT);
+	expect_renewals((struct setup){ .lun = { "iops: 10" } }, true, 8);
 }
 
 CASE(lease_renewal_passes_reads_of_its_length)
 {
-	expect_renewals((struct setup){ HOST_A("bandwidth: 1M"), { "bandwidth: 2M" } }, false,
-			LEASE_PART, 2, 1500 * MS);
+	expect_renewals((struct setup){ HOST_A("bandwidth: 5M"), { "bandwidth: 8M" } }, false,
+			LEASE_PART);
 }
 
 /* It needs no history, and is not refused with the others. */
@@ -449,13 +440,13 @@ CASE(first_heartbeat_passes_a_full_queue)
 	struct request *heartbeat;
 	struct client *a;
 
-	server_start((struct setup){ .lun = { "iops: 10" } });
+	server_start((struct setup){ "limits: {commands: 256}", { "iops: 10" } });
 	a = client_login("a", 1, LUNS);
-	queue_writes(a, 60);
-	EXPECT(queued[59]->status == SAM_TASK_SET_FULL);
+	queue_writes(a, 160);
+	EXPECT(queued[159]->status == SAM_TASK_SET_FULL);
 	heartbeat = send_write(a, 0, LEASE_BLOCK, 1, 0x33);
 	expect_answer("the heartbeat", heartbeat, SAM_GOOD, queued[0]->sent_at + turn(1) - sim_now);
-	expect_answer("the last write that was accepted", queued[51], SAM_GOOD, turn(52));
+	expect_answer("the last write that was accepted", queued[151], SAM_GOOD, turn(152));
 }
 
 CASE(known_heartbeat_passes_commands_of_its_length)

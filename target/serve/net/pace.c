@@ -17,15 +17,12 @@ enum {
 	/*
 	 * Hosts give up a command after 30 s or more. If those that wait need longer than this,
 	 * further ones get TASK SET FULL: a host then keeps them in its own queue, and sends fewer
-	 * at a time. A session that uses only one LUN may be a disk of QEMU, which pauses a guest
-	 * at that status (lun_share()), so it gets it later. So does a session that has written a
-	 * heartbeat within LEASE_MS, because the next one cannot pass the host's own queue.
+	 * at a time. It must not come much sooner, because QEMU pauses a guest at that status
+	 * (lun_share()), and a heartbeat cannot pass the host's own queue.
 	 */
-	WAIT_MS = 5000,
-	WAIT_ALONE_MS = 15000,
+	WAIT_MS = 15000,
 	/* The same for those that wait already, if the limit was lowered meanwhile. */
 	OVERDUE_MS = 20000,
-	LEASE_MS = 120000,
 	/* A heartbeat passes a queue that needs longer than this, but no command this old. */
 	PASS_FROM_MS = 500,
 	PASS_UNTIL_MS = 17000,
@@ -34,9 +31,8 @@ enum {
 	 * the turns are left for the others, however many commands look like heartbeats.
 	 */
 	PASS_COST = 2,
-	PASS_DEBT_MAX = 20 * PASS_COST,
-	SMALL_BYTES = 4096, /* shorter commands are rare among the I/O of VMs */
-	LOOK_US = 100000,   /* look at least so often whether the limits have changed */
+	PASS_DEBT_MAX = 32 * PASS_COST,
+	LOOK_US = 100000, /* look at least so often whether the limits have changed */
 	/* VERIFY may cover the whole disk. Then it counts as this. */
 	BYTES_MAX = SCSI_MIGRATED_XFER_MAX,
 	OPCODE_WRITE_SAME_10 = 0x41,
@@ -56,8 +52,7 @@ struct pace {
 	unsigned length;		   /* of the queue */
 	unsigned pass_debt;		   /* see PASS_COST */
 	const struct task *passed;	   /* the last one that passed, while it waits; or NULL */
-	uint64_t lease_until_ms;	   /* see LEASE_MS */
-	struct heartbeat_history *history; /* NULL before the first command of one block */
+	struct heartbeat_history *history; /* NULL before the first command of one sector */
 };
 
 /* ---- what a command costs ------------------------------------------------------------------- */
@@ -94,9 +89,9 @@ static bool cost_of(const struct task *t, uint64_t cost[RATE_KINDS], struct bloc
 		return true;
 	if (!medium_span(&c, v))
 		return false;
-	access->lba = c.lba;
-	access->blocks = c.nblocks;
 	bytes = c.nblocks * v->block_size;
+	access->off = c.lba * v->block_size;
+	access->len = bytes;
 	if (c.cdb[0] != OPCODE_WRITE_SAME_10 && c.cdb[0] != OPCODE_WRITE_SAME_16)
 		cost[RATE_BYTES] = bytes < BYTES_MAX ? bytes : BYTES_MAX;
 	else if (c.nblocks <= lu_write_same_max(v) && !writes_zeroes(t, v->block_size))
@@ -271,33 +266,31 @@ static uint64_t backlog_ms(const struct pace *p)
 /* ---- heartbeats ----------------------------------------------------------------------------- */
 
 /* Without memory there is no history. */
-static void remember(struct pace *p, const struct task *t, struct block_access access)
+static void remember(struct pace *p, struct block_access access)
 {
-	if (access.blocks != 1)
+	if (!heartbeat_is_sector(access))
 		return;
 	if (!p->history)
 		p->history = calloc(1, sizeof(*p->history));
-	if (!p->history)
-		return;
-	/* With blocks of 4 KiB, the search would slow down all small writes. */
-	if (access.writes && (t->cost[RATE_BYTES] < SMALL_BYTES || backlog_ms(p) > PASS_FROM_MS) &&
-	    heartbeat_matches(p->history, access))
-		p->lease_until_ms = reactor_now_ms() + LEASE_MS;
-	heartbeat_note(p->history, access);
+	if (p->history)
+		heartbeat_note(p->history, access);
 }
 
-/* Whether t goes before the commands that wait. It pays the limits like them. */
-static bool may_pass(const struct pace *p, const struct task *t, struct block_access access)
+/* Whether the command goes before those that wait. It pays the limits like them. */
+static bool may_pass(const struct pace *p, struct block_access access)
 {
-	const bool is_small = access.blocks && t->cost[RATE_BYTES] < SMALL_BYTES;
-	const bool others_are_small = p->queued[RATE_BYTES] < (uint64_t)p->length * SMALL_BYTES / 2;
+	const bool others_are_longer = p->queued[RATE_BYTES] >= 2 * access.len * p->length;
+	enum heartbeat_match match;
 
-	if (backlog_ms(p) <= PASS_FROM_MS || p->pass_debt >= PASS_DEBT_MAX)
+	if (backlog_ms(p) <= PASS_FROM_MS)
 		return false;
-	if (p->history && heartbeat_matches(p->history, access))
-		return true;
+	match = p->history ? heartbeat_match(p->history, access) : HEARTBEAT_NO;
+	if (match == HEARTBEAT_LIKELY)
+		return p->pass_debt < PASS_DEBT_MAX;
 	/* It may be the first heartbeat. Half of the passes are kept for the known ones. */
-	return is_small && !others_are_small && p->pass_debt < PASS_DEBT_MAX / 2;
+	if (match == HEARTBEAT_POSSIBLE || (heartbeat_is_sector(access) && others_are_longer))
+		return p->pass_debt < PASS_DEBT_MAX / 2;
+	return false;
 }
 
 static bool changes_same_blocks(const struct task *a, const struct task *b)
@@ -338,12 +331,10 @@ static struct cds_list_head *pass(struct pace *p, const struct task *t)
 static bool too_many(const struct pace *p, const struct task *t, bool passes)
 {
 	const struct session *s = t->session;
-	const bool has_lease = reactor_now_ms() < p->lease_until_ms;
-	uint64_t most = s->nsets > 1 && !has_lease ? WAIT_MS : WAIT_ALONE_MS;
 
 	if (s->nsets > 1 && s->inuse > session_lun_window(s))
 		return true;
-	return !passes && backlog_ms(p) > most;
+	return !passes && backlog_ms(p) > WAIT_MS;
 }
 
 static void enqueue(struct pace *p, struct task *t, bool passes)
@@ -409,7 +400,7 @@ bool pace_holds(struct task *t)
 	    !cost_of(t, t->cost, &access))
 		return false;
 	if (!first(p)) {
-		remember(p, t, access);
+		remember(p, access);
 		ns = pay(p, t->cost);
 		if (!ns)
 			return false;
@@ -417,10 +408,10 @@ bool pace_holds(struct task *t)
 		wait_for(p, ns);
 		return true;
 	}
-	passes = may_pass(p, t, access);
+	passes = may_pass(p, access);
 	if (!too_many(p, t, passes)) {
 		/* Not before, because the repeat of a refused command is no heartbeat. */
-		remember(p, t, access);
+		remember(p, access);
 		enqueue(p, t, passes);
 		if (t == first(p))
 			wait_for(p, 0);
