@@ -358,6 +358,11 @@ int backend_reflink(struct backend *be, int fd, uint64_t off, uint64_t len)
 	return backend_busy(be) ? -EBUSY : be->ops->reflink(be, fd, off, len);
 }
 
+uint64_t backend_reflink_span(struct backend *be, uint64_t off, uint64_t len)
+{
+	return be->ops->reflink_span && !backend_busy(be) ? be->ops->reflink_span(be, off, len) : 0;
+}
+
 int backend_stat(struct backend *be, const char *path, struct stat *st)
 {
 	be = bottom_of(be);

@@ -18,6 +18,7 @@ enum {
 	/* It also governs copy on write, for which XFS uses this size if a file has no hint. */
 	EXTENT_SIZE_HINT = 128 << 10,
 	EXTENTS = 256,	  /* for one FS_IOC_FIEMAP */
+	FEW_EXTENTS = 64, /* a reflink of these takes about 1 ms */
 	INDEX_BYTES = 40, /* for each extent: XFS has records of 16 in half-full blocks */
 	/* Older headers lack STATX_DIO_READ_ALIGN of Linux 6.14, and its field. */
 	READ_ALIGN_MASK = 0x20000,
@@ -176,6 +177,23 @@ int file_reflink(int from, uint64_t from_off, int to, uint64_t off, uint64_t len
 	if (err == EINVAL || err == EXDEV || err == ENOTTY || err == EAGAIN)
 		return -EOPNOTSUPP;
 	return -err;
+}
+
+uint64_t file_few_extents(int fd, uint64_t off, uint64_t len)
+{
+	union {
+		struct fiemap map;
+		char room[sizeof(struct fiemap) + FEW_EXTENTS * sizeof(struct fiemap_extent)];
+	} u = { .map = { .fm_start = off, .fm_length = len, .fm_extent_count = FEW_EXTENTS } };
+	const struct fiemap_extent *extents = u.map.fm_extents;
+	uint64_t end;
+
+	if (ioctl(fd, FS_IOC_FIEMAP, &u.map) < 0)
+		return 0;
+	if (u.map.fm_mapped_extents < FEW_EXTENTS)
+		return len;
+	end = extents[FEW_EXTENTS - 1].fe_logical;
+	return end > off && end - off < len ? end - off : 0;
 }
 
 uint64_t file_allocated_bytes(int fd)
