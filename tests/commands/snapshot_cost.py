@@ -5,6 +5,7 @@ import pathlib
 import re
 import shutil
 import struct
+import subprocess
 
 from backup_fixture import BLOCK, HOUR, M, PAGE, BackupTest, run
 from command import IQN, ISCSI_PORT, PROGRAMS, TARGET, main, soon
@@ -72,6 +73,45 @@ class NewFile(CostTest):
     def test_extents_of_interleaved_writers(self):
         self.load("-r", "0", "-s", "-b", "16K", "-n", "4", "-c", "1024")
         self.assertLessEqual(self.attribute("nextents"), 16 * M // HINT + 8)
+
+
+class Steps(CostTest):
+    def reflinks(self):
+        """The length of each that a snapshot makes, without the probe."""
+        trace = self.dir / "trace"
+        with subprocess.Popen(["strace", "-f", "-eioctl", f"-o{trace}", f"-p{self.daemon.process.pid}"], stderr=subprocess.PIPE) as tracer:
+            self.assertIn(b"attached", tracer.stderr.readline())
+            try:
+                self.text("snapshot", "create", "disk", "one")
+            finally:
+                tracer.terminate()
+        self.assertTrue(filecmp.cmp(self.disk, self.snapshots()[0]["path"], shallow=False))
+        return [int(length) for length in re.findall(r"FICLONERANGE.*src_length=(\d+)", trace.read_text()) if int(length) > BLOCK]
+
+    def test_few_extents_take_one_step(self):
+        self.load("-F", "-b", "1M", "-q", "1")
+        self.assertEqual(self.reflinks(), [self.SIZE])
+
+    def test_many_extents_take_short_steps(self):
+        self.scatter()
+        self.assertLessEqual(max(self.reflinks()), 64 * M)
+
+
+class Reclaim(CostTest):
+    def configuration(self):
+        (self.dir / "messages").touch()
+        return super().configuration() + f"notify: cat >> {self.dir}/messages\n"
+
+    def preload(self):
+        return [*super().preload(), "HOLDFAST_NOTIFY_FAST=1"]
+
+    def test_a_deletion_for_space_is_sent(self):
+        self.fill()
+        self.text("lun", "set", "disk", "snapshots.every=1h", "snapshots.keep=9", "snapshots.reserve=25")
+        soon(lambda: [s["state"] for s in self.snapshots()] == ["complete"])
+        self.fill()
+        soon(lambda: "the oldest scheduled snapshot of LUN disk was deleted" in (self.dir / "messages").read_text())
+        self.assertEqual([e["kind"] for e in self.request(cmd="history")["events"] if e["event"] == "incident"], ["snapshot_reclaimed"])
 
 
 class LargeHint(CostTest):
