@@ -49,7 +49,7 @@ class Runs(WithVersion):
             self.write(20 + blocks[0], zero=True)
             self.assertEqual(self.backup(), (len(blocks) + 1, len(blocks)))
         self.assertEqual(list(self.versions()), list(self.saved)[-3:])
-        self.assertEqual(len(list(self.repository.glob("disk/2*"))), 6)
+        self.assertEqual(len(list(self.repository.glob("disk/2*"))), 3 * len((".qcow2", ".json", ".digests")))
         self.assertEqual(self.snapshots(), {f"auto-backup-{self.newest}.job": "bookmark"})
         self.assert_all_good()
         self.assert_restores(self.newest)
@@ -389,7 +389,7 @@ class InPlace:
 
     def test_a_restore_checks_first(self):
         self.damage(self.first, self.pages[39 * BLOCK // PAGE])
-        self.write(0)
+        self.write(0, 39)
         self.text("lun", "offline", "--force", "disk")
         self.fails("is damaged", "backup", "restore", "--force", "job", "disk")
         self.text("lun", "online", "disk")
@@ -405,6 +405,8 @@ class InPlace:
         self.assertEqual(self.sense(), "")
         self.assert_data(self.disk, self.saved[self.first])
         self.damage(self.first, self.pages[39 * BLOCK // PAGE])
+        self.text("host", "admit", "--all")
+        self.write(39)
         self.fails("is damaged", *restore, "--force")
         self.assertEqual(self.sense(), "")
 
@@ -418,7 +420,7 @@ class InPlace:
         self.fails("Connection refused", "backup", "restore", "--force", "job", "disk")
         self.assert_data(self.disk, self.pages)
         self.sshd.start()
-        self.cut_link(received=20 * BLOCK)
+        self.cut_link(received=8 * BLOCK)
         self.fails("not served until a restore", "backup", "restore", "--force", "job", "disk")
         self.holdfast("lun", "online", "--force", "disk")
         self.crash()

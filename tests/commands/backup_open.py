@@ -452,9 +452,13 @@ class Failures(OpenTest):
 
 
 class Large(OpenTest):
-    """It has more tables than are checked before the LUN is ready."""
+    """It lacks the cached digests, as after 0.8.0, and has more tables than are checked before the LUN is ready."""
     TABLES = 300
     SIZE, BLOCKS = TABLES * TABLE, (*OpenTest.BLOCKS, *range(TABLE // BLOCK, TABLES * TABLE // BLOCK, TABLE // BLOCK))
+
+    def setUp(self):
+        super().setUp()
+        self.file_of(self.middle).with_suffix(".digests").unlink()
 
     def test_a_lost_table(self):
         last = self.BLOCKS[-1]

@@ -341,6 +341,7 @@ class Rot(WithVersion):
 
     def test_a_flipped_bit_in_the_hashes(self):
         self.flip_entry(self.first, BLOCK // 8, 1)  # they follow the entries
+        self.file_of(self.first).with_suffix(".digests").unlink()  # then a run checks all tables
         self.backup()
         self.assertEqual([w["kind"] for w in self.json("backup", "list")["warnings"]], ["damaged"])
         for _ in range(2):
@@ -382,13 +383,13 @@ class Rot(WithVersion):
         self.file_of(self.first).unlink()
         self.salvage([(0, 5), (6, 122)])
 
-    def test_an_idle_run_reads_each_table_once(self):
+    def test_an_idle_run_reads_no_table(self):
         manifest = {"name": "20300101-000000", "sequence": 2, "time": self.now}
         output = serve(self, {"op": "begin", "size": self.SIZE, "previous": self.first}, {"op": "finish"},
                        {"op": "commit", "manifest": manifest}, {"op": "scrub"}, {"op": "expire", "names": [self.first]},
                        prefix=["strace", "-epread64", f"-o{self.dir}/trace"])
         self.assertEqual(list(self.versions()), [manifest["name"]], output)
-        self.assertEqual((self.dir / "trace").read_text().count(f"= {3 * BLOCK}\n"), 1)
+        self.assertEqual((self.dir / "trace").read_text().count(f"= {3 * BLOCK}\n"), 0)
 
 
 class MinimumAge(WithVersion):

@@ -34,6 +34,12 @@ static inline block_hash block_hash_of(uint64_t number, const void *data)
 	return h;
 }
 
+/* Stands for a block that is damaged or cannot be read, so that it differs from any other. */
+static inline block_hash block_hash_unknown(void)
+{
+	return (block_hash){ { 1 } };
+}
+
 static inline bool block_hash_equal(block_hash a, block_hash b)
 {
 	return !memcmp(a.digest, b.digest, sizeof(a.digest));

@@ -15,6 +15,7 @@
 #include "target/config/config_text.h"
 #include "target/backup/recovery/copy.h"
 #include "target/backup/repository/configs.h"
+#include "target/backup/repository/differences.h"
 #include "target/backup/repository/incoming.h"
 #include "target/runtime/base/mounts.h"
 #include "target/backup/repository/scrub.h"
@@ -254,6 +255,7 @@ static int op_list(struct server *s)
 	if (!flag_arg(s, "write"))
 		versions_find_broken_chains(s->versions);
 	json_put_bool(s->answer, "scrubs", true);
+	json_put_bool(s->answer, "compares", true);
 	json_put_bool(s->answer, "changes_suffice", incoming_needs_only_changes(s->versions));
 	return 0;
 }
@@ -339,6 +341,13 @@ static int op_read(struct server *s)
 	return err;
 }
 
+static int op_compare(struct server *s)
+{
+	const json_t *version = versions_find(s->versions, text_arg(s, "version"));
+
+	return version ? send_answer(s) ?: differences_serve(s->versions, version) : -ENODATA;
+}
+
 static int op_open(struct server *s)
 {
 	json_t *version = versions_find(s->versions, text_arg(s, "version"));
@@ -404,6 +413,7 @@ static const struct op {
 	{ "expire", op_expire, true, VERSIONS_CHANGE },
 	{ "verify", op_verify, true, VERSIONS_READ, .reads_versions = true },
 	{ "read", op_read, true, VERSIONS_READ, .reads_versions = true },
+	{ "compare", op_compare, true, VERSIONS_READ, .reads_versions = true },
 	{ "open", op_open, true, VERSIONS_HOLD, .reads_versions = true },
 };
 

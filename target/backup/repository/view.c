@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "target/runtime/base/alloc.h"
+#include "target/backup/repository/digests.h"
 #include "target/runtime/base/json.h"
 #include "target/runtime/base/min.h"
 #include "target/runtime/base/prefetch.h"
@@ -27,17 +28,19 @@ struct view {
 	uint64_t next_table, next_prefetch; /* indexes */
 	unsigned prefetched;		    /* tables between these two */
 	block_hash *digests;		    /* of each group */
+	block_hash *cached;		    /* of each table; all zeroes without the cache */
+	bool *checked;			    /* for each table: `digests` has its groups */
 	uint64_t loaded;		    /* the number of `group` plus 1; 0: none */
 	struct layer_block group[GROUP_BLOCKS];
 };
 
-static block_hash digest_of_group(const struct layer_block *blocks)
+/* Of the table that is loaded. */
+static void keep_group_digests(struct view *w, uint64_t index)
 {
-	block_hash digest = { 0 };
-
-	for (unsigned i = 0; i < GROUP_BLOCKS; i++)
-		block_hash_add(&digest, blocks[i].hash);
-	return digest;
+	for (unsigned at = 0; at < TABLE_BLOCKS; at += GROUP_BLOCKS)
+		w->digests[(index * TABLE_BLOCKS + at) / GROUP_BLOCKS] =
+			digest_of_blocks(&w->layers.blocks[at], GROUP_BLOCKS);
+	w->checked[index] = true;
 }
 
 static unsigned count_tables(const struct layers *l, uint64_t index)
@@ -70,9 +73,8 @@ static int check_next_table(struct view *w)
 	prefetch_tables(w);
 	w->prefetched -= tables;
 	err = layers_check_table(l, index, w->checks, false, w->link);
-	for (unsigned at = 0; !err && tables && at < TABLE_BLOCKS; at += GROUP_BLOCKS)
-		w->digests[(index * TABLE_BLOCKS + at) / GROUP_BLOCKS] =
-			digest_of_group(&l->blocks[at]);
+	if (!err && tables)
+		keep_group_digests(w, index);
 	if (err == -EBADMSG)
 		w->state = VIEW_DAMAGED;
 	else if (!err && w->next_table * TABLE_BYTES >= l->files->size)
@@ -93,16 +95,50 @@ static int check_first_tables(struct view *w)
 	return w->state == VIEW_DAMAGED ? -EBADMSG : err;
 }
 
+/* Returns whether the table is good. */
+static bool check_at_first_use(struct view *w, uint64_t index)
+{
+	struct layers *l = &w->layers;
+
+	if (w->checked[index])
+		return true;
+	for (unsigned i = l->n; i--;)
+		qcow2_prefetch_table(&l->files[i], index);
+	if (!layers_load(l, index) &&
+	    block_hash_equal(digest_of_blocks(l->blocks, TABLE_BLOCKS), w->cached[index]))
+		keep_group_digests(w, index);
+	return w->checked[index];
+}
+
+/* A disk is of no use without its first table, which has the partitions. */
+static int begin_check(struct view *w, const struct versions *v)
+{
+	const uint64_t tables = units_for(w->layers.files->size, TABLE_BYTES);
+
+	w->digests = must_alloc(tables * (TABLE_BLOCKS / GROUP_BLOCKS), sizeof(*w->digests));
+	w->cached = must_alloc(tables, sizeof(*w->cached));
+	w->checked = must_alloc(tables, sizeof(*w->checked));
+	if (digests_load(v, w->version, &w->layers, w->cached) && check_at_first_use(w, 0)) {
+		w->state = VIEW_GOOD;
+		return 0;
+	}
+	memset(w->cached, 0, tables * sizeof(*w->cached));
+	return check_first_tables(w);
+}
+
 /* Returns whether w->group has the entries that the check has seen. */
 static bool load_group(struct view *w, uint64_t number)
 {
-	if (w->state == VIEW_GOOD && w->loaded != number + 1) {
-		layers_find(&w->layers, number * GROUP_BLOCKS, GROUP_BLOCKS, w->group);
-		w->loaded = block_hash_equal(digest_of_group(w->group), w->digests[number])
-				    ? number + 1
-				    : 0;
-	}
-	return w->loaded;
+	bool good;
+
+	if (w->state != VIEW_GOOD || !check_at_first_use(w, number * GROUP_BLOCKS / TABLE_BLOCKS))
+		return false;
+	if (w->loaded == number + 1)
+		return true;
+	layers_find(&w->layers, number * GROUP_BLOCKS, GROUP_BLOCKS, w->group);
+	good = block_hash_equal(digest_of_blocks(w->group, GROUP_BLOCKS), w->digests[number]);
+	w->loaded = good ? number + 1 : 0;
+	return good;
 }
 
 /* The blocks are in one group. */
@@ -195,14 +231,12 @@ int view_serve(struct versions *v, const char *destination, const json_t *versio
 	err = err ?: layers_open(&w->layers, v->dir, json_get_text(version, "name"));
 	if (!err && w->layers.files->size != json_get_int(version, "size"))
 		err = -EBADMSG;
-	if (!err)
-		w->digests = must_alloc(units_for(w->layers.files->size, TABLE_BYTES) *
-						(TABLE_BLOCKS / GROUP_BLOCKS),
-					sizeof(*w->digests));
-	err = err ?: check_first_tables(w);
+	err = err ?: begin_check(w, v);
 	err = err ?: link_send_json(w->link, json_incref(answer)) ?: serve_and_check(w);
 	layers_close(&w->layers);
 	free(w->digests);
+	free(w->cached);
+	free(w->checked);
 	free(w);
 	return err;
 }

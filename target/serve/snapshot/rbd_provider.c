@@ -334,7 +334,7 @@ static int job_restore(struct snapshot_job *j, struct snapshot_reader *r, struct
 	int err = rbd_set_check_owner(s, false, e) ?: check_restore(j, &missing, &intact, e);
 
 	if (!err && (intact || j->rq.dry_run))
-		err = r->ops->verify(r, e);
+		err = r->ops->verify(r, NULL, e);
 	if (!err && !j->rq.dry_run)
 		err = rbd_set_image(s, missing ? size : 0, &image, e);
 	if (!err && intact && !j->rq.no_snapshot)

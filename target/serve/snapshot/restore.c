@@ -22,6 +22,7 @@ enum {
 struct run {
 	struct restore *t;
 	struct snapshot_error *e;
+	bool compared;		       /* all data from the reader differs */
 	bool reported;		       /* e is filled in */
 	uint64_t cached;	       /* bytes since the last settle() */
 	uint64_t ahead_end, ahead_len; /* the last prefetch */
@@ -147,7 +148,7 @@ static int put_range(void *arg, uint64_t off, const void *data, uint64_t len)
 	struct run *run = arg;
 	const struct restore *t = run->t;
 
-	if (t->fresh && data) {
+	if ((t->fresh || run->compared) && data) {
 		const int err = store_write(&t->to, data, len, off);
 
 		if (err)
@@ -213,6 +214,7 @@ int snapshot_restore(struct snapshot_reader *r, struct restore *t, struct snapsh
 		return snapshot_no_memory(e);
 	run->t = t;
 	run->e = e;
+	run->compared = r->compared;
 	/*
 	 * After a failed write-back the cache has data that the disk lacks: do not compare with it.
 	 */
