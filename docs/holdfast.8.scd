@@ -492,10 +492,11 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 	*--force* is given. A new job gets *secrets=on* by default. Removing a job keeps its versions.
 	A directory in memory, on the system disk, or on a drive of one of the job's LUNs, gets a warning.
 
-*backup run* [*--force*] [*--no-wait*] _BACKUP_
+*backup run* [*--force*] [*--no-wait*] [*--release* _LUN_@_VERSION_] _BACKUP_
 	Runs a job now, after any other run of its LUNs. *--no-wait* exits after the instant.
 	Otherwise the exit status is 1 if a LUN was skipped.
 	*--force* also backs up a disk that is refused as empty or as that of another server.
+	*--release* ends the hold on that version, so that the *keep* rules apply to it.
 
 *backup list* [_BACKUP_ [_LUN_]]
 	Lists the jobs, or the versions. A version is *ok*, *damaged*, or *held*: exempt from

@@ -10,6 +10,8 @@
  *	series		the sequence of the oldest version to which retention applies
  *	taken_over	the last version of the previous writer in its series; or ""
  *	held		the last versions of earlier disks or contents, oldest first
+ *	rewritten	when hosts have last rewritten most of the disk, in seconds since 1970; or 0
+ *	restored	true if a restore or a rollback has replaced most of the disk
  *	doubted		the one of those before the latest streak of unexplained changes; or ""
  *
  * Functions with `e` block, on a job's thread, and return 0 or -errno.
@@ -30,6 +32,7 @@ struct descent {
 	enum { HOLD_NONE, HOLD_LAST, HOLD_ALL } hold;
 	char note[SNAPSHOT_TEXT_MAX]; /* why versions are held; or "" */
 	bool doubt;		      /* no command on this server explains that */
+	bool rewritten, restored;     /* as in the manifest, for this run */
 };
 
 /* Before the snapshot. */
@@ -40,6 +43,8 @@ int descent_check_disk(struct descent *d, struct snapshot_error *e);
  */
 int descent_check_contents(struct descent *d, const json_t *finished, const char *full_reason,
 			   struct snapshot_error *e);
+/* After a transfer of tracked changes, which only hosts can have made. */
+void descent_check_changes(struct descent *d, const json_t *finished);
 /* Completes the manifest, and stores the lineage. */
 int descent_before_commit(struct descent *d, json_t *manifest, struct snapshot_error *e);
 int descent_after_commit(struct descent *d, struct snapshot_error *e);

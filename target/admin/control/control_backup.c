@@ -27,7 +27,8 @@ json_t *control_backup_run(struct control_request *rq)
 	struct snapshot_error e;
 	uint64_t job;
 
-	return backup_start_run(control_text(rq, "source") ?: "", rq->force, &job, &e)
+	return backup_start_run(control_text(rq, "source") ?: "", rq->force,
+				control_text(rq, "release"), &job, &e)
 		       ? control_snapshot_error(&e)
 		       : started(rq, job);
 }

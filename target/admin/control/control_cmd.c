@@ -211,7 +211,7 @@ static const struct control_cmd cmds[] = {
 	  .route = { TO_ALL } },
 	{ "backup list", NULL, WAITS_NOT, control_backup_list,
 	  .route = { TO_OWNER, .list = "jobs" } },
-	{ "backup run", ARGS(BACKUP, FORCE), WAITS_NOT, control_backup_run,
+	{ "backup run", ARGS(BACKUP, FORCE, TEXT("release")), WAITS_NOT, control_backup_run,
 	  .route = { TO_SERVING_OWNER, .changes = true } },
 	{ "backup key", ARGS(BACKUP, TEXT("min_age")), WAITS_NOT, control_backup_request },
 	{ "backup check", ARGS(BACKUP), WAITS_NOT, control_backup_request },
