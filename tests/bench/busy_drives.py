@@ -102,10 +102,12 @@ targets: [{{name: {TARGET}, hosts: [{", ".join(names)}], luns: [{luns}]}}]
     def make_daemon(self, environment=()):
         super().make_daemon([f"PATH={self.CLI.parent}:{os.environ['PATH']}"])
 
+    def log_in(self):
+        return nexus.Session(int(ISCSI_PORT), TARGET, f"{IQN}:h0", 1)
+
     def upgrade_figures(self, crowd):
         logins = crowd.total("logins")
-        yield "an upgrade's pause, s", self.json("upgrade")["pause_us"] / 1e6
-        time.sleep(2)  # a host whose session was closed logs in after 1 s
+        yield "an upgrade's pause, s", crowd.longest_pause(lambda: self.text("upgrade"))
         yield "sessions closed by it", crowd.total("logins") - logins
 
 
@@ -127,6 +129,12 @@ class Tgtd(Server):
             run(*admin, "--op", "update", "--mode", "target", "-n", key, "-v", str(value))
         run(*admin, "--op", "bind", "--mode", "target", "-I", "ALL")
 
+    def log_in(self):
+        """tgtd has offers of its own, so the login takes another request."""
+        session = super().log_in()
+        session.ask(1, 0x87, {})
+        return session
+
     def upgrade_figures(self, crowd):
         return ()
 
@@ -135,7 +143,7 @@ class QuietHost:
     """It holds the reservation of LUN 1."""
 
     def __init__(self, server):
-        self.session = nexus.Session(int(ISCSI_PORT), TARGET, f"{IQN}:h0", 1)
+        self.session = server.log_in()
         server.addCleanup(self.session.s.close)
         self.command(*nexus.pr_out(REGISTER, 0, "0", OWN_KEY))
         self.command(*nexus.pr_out(RESERVE, REGISTRANTS_ONLY, OWN_KEY, "0"))

@@ -50,7 +50,6 @@ class ModelDrive:
     def partition(self, number, offset, size):
         """Returns the path of a new partition. Its node is in the test's directory, because /dev may be static."""
         run("addpart", self.device, str(number), str(offset // 512), str(size // 512))
-        self.test.addCleanup(run, "delpart", self.device, str(number))
         name = f"{os.path.basename(self.device)}p{number}"
         major, minor = pathlib.Path(f"/sys/class/block/{name}/dev").read_text().split(":")
         os.mknod(self.test.dir / name, stat.S_IFBLK | 0o600, os.makedev(int(major), int(minor)))
@@ -99,6 +98,16 @@ class Crowd:
 
     def total(self, counter):
         return sum(getattr(host, counter) for host in self.hosts())
+
+    def longest_pause(self, action):
+        """Runs action(), waits until each host completes commands again, and returns the longest time that one has not, in seconds."""
+        for end in range(self.COUNTERS.size, len(self.memory) + 1, self.COUNTERS.size):
+            self.memory[end - 8:end] = bytes(8)
+        action()
+        before = self.hosts()
+        soon(lambda: all(now != then and (now.commands > then.commands or now.conflicts) for now, then in zip(self.hosts(), before))
+             or time.sleep(0.05))
+        return max(host.pause_us for host in self.hosts()) / 1e6
 
     def stop(self):
         self.process.kill()
