@@ -45,6 +45,8 @@ enum {
 	 * as mapped without looking: finding the end of fragmented data is slow.
 	 */
 	IO_F_HOLE = 16,
+	/* The caller already limits how much the drive gets. A second limit would leave it idle. */
+	IO_F_IN_WINDOW = 32,
 };
 
 /* Returns whether the operation can change the medium. A drain waits for these. */

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Worlds of the simulation for `make check-full`: each seed is a test. Then half as many worlds with copies, the directed cases, and
-# an eighth as many administration worlds.
+# Worlds of the simulation for `make check-full`: each seed is a test. Then half as many worlds with copies, some with tiny windows, the
+# directed cases, and an eighth as many administration worlds.
 # Limits on processor time only guard against hangs.
 #
 #	tests/sim/run.sh [BUILD] [FIRST] [COUNT]
@@ -28,6 +28,8 @@ worlds() {
 }
 worlds "$first" "$count"
 worlds $((first + 1000000)) $((count / 2 + 1))
+worlds $((first + 2000000)) $((count / 4 + 1))
+worlds $((first + 3000000)) $((count / 16 + 1))
 # add COMMAND...: runs it, and adds the counts of its last line.
 add() {
 	local m status=0

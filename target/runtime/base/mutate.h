@@ -174,6 +174,10 @@ enum {
 	MUT_COPY_TOKEN_KEPT,
 	/* A write of a copy that has waited does not pass the gate of its destination again. */
 	MUT_COPY_DESTINATION_GATE,
+	/* A write that waits for its drive's window does not notice newer data for its blocks. */
+	MUT_QUEUED_UNANNOUNCED,
+	/* A command that waits for its drive's window stays there when its host is fenced. */
+	MUT_QUEUED_OUTLIVES_FENCE,
 	MUT_COUNT
 };
 

@@ -18,6 +18,7 @@
 #include "target/serve/lu/ua.h"
 #include "target/runtime/base/mutate.h"
 #include "target/serve/lu/view.h"
+#include "target/serve/qos/drive.h"
 #include "target/state/saved.h"
 
 enum {
@@ -80,8 +81,10 @@ void lu_free(struct lu *lu)
 		return;
 	tokens_free(lu);
 	host_tables_forget(lu->number);
-	for (unsigned i = 0; lu->views && i < reactor_count(); i++)
+	for (unsigned i = 0; lu->views && i < reactor_count(); i++) {
 		lu_ref_put(lu->views[i].value);
+		drive_put(lu->views[i].drive);
+	}
 	lu_ref_put(lu->value);
 	free(lu->views);
 	free(lu->recent);

@@ -14,7 +14,9 @@
 
 #include "scsi/cmd.h"
 #include "target/serve/lu/lu.h"
+#include "target/serve/qos/drive_request.h"
 
+struct gate_flow;
 struct lun_gate;
 
 /*
@@ -88,6 +90,8 @@ struct lun_gate {
 	/* reactor_now_ms() of its last write (activity.h) and reservation command; 0: none. */
 	uint64_t write_ms, pr_ms;
 	struct buffer_waiters buffer_waiters;
+	struct gate_flow *flows;	    /* drive_queue.c allocates them; or NULL */
+	unsigned drive_waiters;		    /* commands that wait in them */
 	struct unmap_repeat *unmap_repeats; /* unmap_queue.c allocates them; or NULL */
 };
 
@@ -121,6 +125,8 @@ struct lu_cmd {
 	struct cds_list_head deciding_link; /* view->deciding */
 	struct cds_list_head unmap_link;    /* view->unmaps */
 	uint64_t unmap_since_ns;	    /* with that: its arrival, or that of its first try */
+	struct drive_request drive_request; /* with `flow` */
+	uint64_t queued_ns;		    /* likewise: when it got there */
 
 	struct scsi_cmd scsi;
 	struct lun_gate *gate; /* holds a reference; NULL: no such LU, and no I/O */
@@ -131,8 +137,9 @@ struct lu_cmd {
 	bool through;	     /* has FUA only because home does not know yet that its nexus writes */
 	uint8_t unmap_place; /* enum unmap_place */
 	uint32_t left;	     /* not 0: over for its initiator; bytes of buffers, plus 1 */
-	uint64_t seq;	     /* number of the unit in the backend */
-	uint64_t begun_ns;   /* when it began; of a watched LU only */
+	struct gate_flow *flow; /* drive_queue.h: it has a place in the window, or waits; or NULL */
+	uint64_t seq;		/* number of the unit in the backend */
+	uint64_t begun_ns;	/* when it began; of a watched LU only */
 	/*
 	 * Internal commands of a copy only: the last check before a unit changes the medium. False
 	 * is LU_IO_REFUSED.

@@ -10,6 +10,7 @@
 #include "scsi/table.h"
 #include "target/runtime/base/mutate.h"
 #include "target/runtime/base/reactor_local.h"
+#include "target/serve/lu/drive_queue.h"
 #include "target/serve/lu/ua.h"
 #include "witness/doctor.h"
 
@@ -566,6 +567,19 @@ static void long_unit_ended(struct runner *r)
 		r->ops->long_unit(r);
 }
 
+static void drive_waiter_resume(struct lu_cmd *c)
+{
+	runner_resume(runner_of(c));
+}
+
+static void drive_waiter_end(struct lu_cmd *c)
+{
+	runner_complete(runner_of(c));
+}
+
+static const struct drive_queue_ops drive_waiter_ops = { .resume = drive_waiter_resume,
+							 .end = drive_waiter_end };
+
 static void run(struct runner *r, enum scsi_event ev)
 {
 	struct lun_gate *g = r->cmd.gate;
@@ -593,6 +607,10 @@ static void run(struct runner *r, enum scsi_event ev)
 			return;
 		case SCSI_IO:
 			assert(g);
+			if (drive_queue_holds(&r->cmd, &drive_waiter_ops)) {
+				r->state = RUNNER_IO;
+				return;
+			}
 			if (!need_buffers(r, SCSI_IO) || !submit(r, units++ < UNITS_AT_ONCE))
 				return;
 			ev = SCSI_EV_IO;

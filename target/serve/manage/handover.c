@@ -20,6 +20,7 @@
 #include "target/serve/manage/openers.h"
 #include "target/serve/manage/opening.h"
 #include "target/serve/manage/outdated.h"
+#include "target/serve/qos/drive.h"
 #include "target/serve/qos/host_rate.h"
 
 enum {
@@ -249,6 +250,8 @@ static void lu_save(struct record_out *out, struct lu *lu, struct resting *r)
 	h->epoch = __atomic_load_n(&lu->epoch, __ATOMIC_ACQUIRE);
 	h->since = lu->opening->since;
 	h->debt = rate_debt(&lu->rate);
+	/* Without it, the commands of the pause would all go to the drive at once. */
+	h->drive_window = drive_state_of(backend_drive(lu->be), reactor_now()).window;
 	if (r->open)
 		backend_save(lu->be, r->at_rest, &h->disk);
 	else

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "target/serve/qos/drive_window.h"
+
 enum { ERRNO_MAX = 4095, ALIGN_MAX = 65536 };
 
 #define NUMBER(m)      RECORD_NUMBER(struct lu_handover, m)
@@ -55,6 +57,7 @@ static const struct record_member members[] = {
 	TEXT(reserved6_by.initiator),
 	RECORD_ARRAY(struct lu_handover, debt.paid),
 	RECORD_ARRAY(struct lu_handover, debt.priced),
+	UP_TO(drive_window, WINDOW_UNLIMITED),
 	UP_TO(state.file.version, INT64_MAX),
 	NUMBER(state.file.doubt),
 	NUMBER(state.tie.known),

@@ -34,6 +34,7 @@ struct lu_handover {
 	bool failed, reserved6;
 	struct nexus reserved6_by;
 	struct rate_debt debt;
+	uint64_t drive_window; /* qos/drive.h; 0: none */
 
 	/* The saved state of a LU at rest, if state.file.fd is given. */
 	struct tie_handover state;

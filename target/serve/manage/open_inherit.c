@@ -69,6 +69,7 @@ void opening_inherit(struct opening *o, struct lu_handover *h)
 	if (h->same_lu) {
 		value_inherit(o->lu, h);
 		rate_assume(&o->lu->rate, &h->debt);
+		o->lu->inherited_window = h->drive_window;
 	}
 	if (h->same_lu && h->was == LU_WAS_CLOSED && h->since < o->since)
 		o->since = h->since;

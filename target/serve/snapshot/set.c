@@ -13,6 +13,7 @@
 #include "target/config/config_diff.h"
 #include "target/runtime/log/log.h"
 #include "target/serve/lu/lu.h"
+#include "target/serve/qos/drive_turn.h"
 #include "target/serve/snapshot/provider.h"
 #include "target/state/state_file.h"
 
@@ -528,6 +529,7 @@ struct pinned_reader {
 	struct snapshot_reader outer, *inner;
 	struct snapshot_set *set;
 	struct snapshot_pin pin;
+	uint64_t drive; /* backend_drive() of its LU; 0: that is not open */
 };
 
 static struct pinned_reader *pinned(struct snapshot_reader *r)
@@ -542,15 +544,25 @@ static int pinned_extent(struct snapshot_reader *r, uint64_t off, uint64_t *len,
 	return r->ops->extent(r, off, len, kind);
 }
 
-static int pinned_read(struct snapshot_reader *r, uint64_t off, void *buf, size_t len)
-{
-	r = pinned(r)->inner;
-	return r->ops->read(r, off, buf, len);
-}
-
+/* Snapshots lie on their LUN's drive, as a rule. So their readers take turns with its hosts. */
 static int pinned_read_pieces(struct snapshot_reader *r, const struct io_piece *pieces, unsigned n)
 {
-	return snapshot_read_pieces(pinned(r)->inner, pieces, n);
+	struct pinned_reader *p = pinned(r);
+	int err = 0;
+
+	for (unsigned done = 0, count; !err && done < n; done += count) {
+		struct drive_turn turn;
+
+		count = drive_turn_begin(&turn, p->drive, pieces + done, n - done);
+		err = snapshot_read_pieces(p->inner, pieces + done, count);
+		drive_turn_end(&turn);
+	}
+	return err;
+}
+
+static int pinned_read(struct snapshot_reader *r, uint64_t off, void *buf, size_t len)
+{
+	return pinned_read_pieces(r, &(struct io_piece){ .off = off, .buf = buf, .len = len }, 1);
 }
 
 static void pinned_consumed(struct snapshot_reader *r, uint64_t end)
@@ -601,6 +613,10 @@ int snapshot_open(struct snapshot_set *s, const char *name, const char *since,
 	if (err) {
 		pinned_close(&p->outer);
 		return err;
+	}
+	if (snapshot_set_enter(s)) {
+		p->drive = backend_drive(s->lu->be);
+		snapshot_set_leave(s);
 	}
 	p->inner = inner;
 	p->outer = *inner;

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Commands that wait for the window of their drive (lu/drive_queue.h). */
+#include "scsi/io.h"
+#include "tests/sim/cases.h"
+#include "tests/sim/drives.h"
+
+enum { WINDOW = 2, DEPTH = 8, BLOCKS = 8, WRITES = 1U << IO_WRITE, LAST = DEPTH - 1 };
+enum { TMF_FUNCTION_ABORT_TASK = 1 };
+
+static struct request *writes[DEPTH];
+
+static uint8_t data_of(unsigned write)
+{
+	return disk_block(0, (uint64_t)write * BLOCKS)[0];
+}
+
+/* Returns host a, whose key is 1. The disk holds writes from now on. */
+static struct client *start_holding(struct client **other)
+{
+	struct client *c;
+
+	drives_set_window(WINDOW);
+	server_start((struct setup){ 0 });
+	c = client_login("a", 1, LUNS);
+	*other = client_login("b", 1, LUNS);
+	expect_good(send_pr_out(c, 0, REGISTER, 0, 1));
+	expect_good(send_pr_out(*other, 0, REGISTER, 0, 2));
+	expect_good(send_pr_out(*other, 0, RESERVE, 2, 0));
+	expect_good(send_write(c, 0, DEPTH * BLOCKS, BLOCKS, 1)); /* the first one has a flush */
+	disk_hold(0, WRITES);
+	return c;
+}
+
+static void send_writes(struct client *c)
+{
+	for (unsigned i = 0; i < DEPTH; i++)
+		writes[i] = send_write(c, 0, i * BLOCKS, BLOCKS, 7);
+	sim_run_on(JITTER);
+}
+
+/* Of a's writes, WINDOW are held in the disk, and the others wait. */
+static struct client *start_waiting(struct client **other)
+{
+	struct client *c = start_holding(other);
+
+	send_writes(c);
+	return c;
+}
+
+static void expect_writes(unsigned n)
+{
+	disk_hold(0, 0);
+	for (unsigned i = 0; i < n; i++)
+		expect_good(writes[i]);
+}
+
+/* The newest write in the disk is released. If all were there, that would be the last. */
+CASE(drive_gets_only_its_window)
+{
+	struct client *other;
+
+	start_waiting(&other);
+	disk_release_newest(0);
+	sim_run_on(JITTER);
+	EXPECT(writes[0]->done_at || writes[1]->done_at);
+	expect_writes(DEPTH);
+	EXPECT(data_of(LAST) == 7);
+}
+
+CASE(quiet_hosts_and_heartbeats_pass_the_drive_queue)
+{
+	struct client *other, *c = start_waiting(&other);
+	struct request *heartbeat, *quiet;
+
+	expect_answer("a read of the busy host", send_read(c, 0, 1000, BLOCKS), SAM_GOOD, 0);
+	expect_answer("another LUN", send_write(c, 1, 0, BLOCKS, 1), SAM_GOOD, 0);
+	heartbeat = send_write(c, 0, 1000, 1, 1);
+	sim_run_on(JITTER);
+	disk_release_newest(0);
+	expect_good(heartbeat);
+	quiet = send_write(other, 0, 2000, BLOCKS, 1);
+	sim_run_on(JITTER);
+	disk_release_newest(0);
+	expect_good(quiet);
+	EXPECT(!writes[0]->done_at && !writes[1]->done_at);
+	expect_writes(DEPTH);
+}
+
+CASE(short_write_does_not_overtake_in_the_drive_queue)
+{
+	struct client *other, *c = start_waiting(&other);
+	struct request *newer = send_write(c, 0, LAST * BLOCKS, 1, 9);
+
+	sim_run_on(JITTER);
+	expect_writes(DEPTH);
+	expect_good(newer);
+	expect_count("data in the block", data_of(LAST), 9, 9);
+}
+
+CASE(abort_ends_a_write_in_the_drive_queue)
+{
+	struct client *other, *c = start_waiting(&other);
+
+	expect_answer("the abort", client_tmf(c, TMF_FUNCTION_ABORT_TASK, 0, writes[LAST]), 0, 0);
+	expect_writes(LAST);
+	sim_run_on(SEC);
+	EXPECT(data_of(LAST) == 0);
+}
+
+/* The writes in the window wait for the other host's write, so the fence has nothing to drain. */
+CASE(fence_empties_the_drive_queue)
+{
+	struct client *other, *c = start_holding(&other);
+	struct request *ahead = send_write(other, 0, 0, WINDOW * BLOCKS, 9);
+
+	sim_run_on(JITTER);
+	send_writes(c);
+	expect_good(send_pr_out(other, 0, PREEMPT, 2, 1));
+	request_wait(send_test_unit_ready(c, 0)); /* its unit attention */
+	expect_good(send_pr_out(c, 0, REGISTER, 0, 1));
+	disk_hold(0, 0);
+	expect_good(ahead);
+	for (unsigned i = WINDOW; i < DEPTH; i++) {
+		expect_count("status of a write from before the fence", request_wait(writes[i]),
+			     SAM_RESERVATION_CONFLICT, SAM_RESERVATION_CONFLICT);
+		EXPECT(data_of(i) == 0);
+	}
+}
+
+/* Writes leave the window while the fence waits for them. Their successors must not follow. */
+CASE(fence_waits_only_for_the_window)
+{
+	struct client *other;
+	struct request *preempt;
+
+	start_waiting(&other);
+	preempt = send_pr_out(other, 0, PREEMPT, 2, 1);
+	sim_run_on(JITTER);
+	disk_hold(0, 0);
+	expect_good(preempt);
+	for (unsigned i = WINDOW; i < DEPTH; i++)
+		EXPECT(request_wait(writes[i]) == SAM_RESERVATION_CONFLICT && data_of(i) == 0);
+}
+
+CASE(newer_data_wins_over_the_drive_queue)
+{
+	struct client *other;
+	struct request *newer;
+
+	start_waiting(&other);
+	newer = send_write(other, 0, LAST * BLOCKS, BLOCKS, 9);
+	sim_run_on(JITTER);
+	disk_release_newest(0);
+	expect_good(newer);
+	expect_writes(LAST);
+	expect_count("status of the stale write", request_wait(writes[LAST]), SAM_BUSY, SAM_BUSY);
+	EXPECT(data_of(LAST) == 9);
+}
+
+/* As on a bad sector, or on one of Ceph's OSDs. */
+CASE(hung_writes_do_not_block_the_drive_queue)
+{
+	struct client *other;
+
+	start_waiting(&other);
+	sim_run_on((DRIVE_OVERDUE_MS + 100) * MS);
+	while (!writes[LAST]->done_at) {
+		disk_release_newest(0);
+		sim_run_on(2 * JITTER);
+		EXPECT(!writes[0]->done_at && !writes[1]->done_at);
+	}
+	expect_writes(DEPTH);
+}
