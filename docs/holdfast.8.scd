@@ -300,6 +300,9 @@ marked (+) below appear only on a terminal or with *--wide*.
 	A command that completes within one iteration of the event loop shows as "<10us". Latency
 	includes the transfer of written data, but no delay by rate limits.
 
+	Below the tables, *top* lists each saturated drive, with the hosts that have the most commands
+	waiting for it. *status* shows the same lines.
+
 *session list*
 	Lists the sessions. Discovery sessions have no target.
 
