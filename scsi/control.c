@@ -106,7 +106,7 @@ static void pr_in_build(const struct scsi_cmd *c, const struct lu_value *v, stru
 	pr_in(v->pr, c->target, c->cdb[1] & 0x1f, w);
 }
 
-/* SPC-4 6.15. Uses the last published value and never waits for a change. */
+/* SPC-4 6.15. Reports the published value; runner_start() waits until all views have it. */
 enum scsi_next plan_pr_in(struct scsi_cmd *c, const struct lu_value *v, enum scsi_event ev)
 {
 	return plan_answer(c, v, ev, get_be16(c->cdb + 7), pr_in_build);

@@ -34,6 +34,7 @@ answers each with a line. At the end of its input it goes away without logging o
     use_token S LUN HEX LBA BLOCKS  WRITE USING TOKEN
     ready S LUN                     TEST UNIT READY
     ask S LUN CDB                   any command that reads, in hex: its data, "busy", or KEY/ASC/ASCQ
+    answer S                        the answer to an earlier `ask ... &`
     ask_many S LUN CDB N            sends N of them at once: how many were GOOD without data
     pings S 1|0                     whether it answers the target's pings, at first not
     drop S                          closes its connection without a logout
@@ -358,6 +359,8 @@ def run(words):
         return reset(session, 5, int(words[2]))
     if words[0] == "warm":
         return reset(session, 6, 0)
+    if words[0] == "answer":
+        return read_answer(session)
     if words[0] == "ask_many":
         return ask_many(session, int(words[2]), words[3], int(words[4]))
     if words[0] == "ask":

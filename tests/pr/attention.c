@@ -378,7 +378,7 @@ static void open_hanging(const char *which)
 	char lun[512];
 
 	snprintf(lun, sizeof(lun),
-		 "      - {lun: 0, name: m0, backend: memory, size: 16M, filters: "
+		 "      - {lun: 0, name: m0, path: m0.img, size: 16M, filters: "
 		 "\"fault:%s,while=%s,hang\"}\n",
 		 which, daemon_path("hang"));
 	pr_daemon(NULL, lun);
@@ -392,20 +392,15 @@ static void open_hanging(const char *which)
  */
 static void test_aborted_change(void)
 {
-	static uint8_t data[BLOCK];
 	struct prout first, second, third;
-	struct io wr;
+	struct io select;
 	struct prfull f;
 
-	daemon_touch("hang");
-	open_hanging("op=write");
+	open_hanging("op=flush");
 	scene(TYPE_WERO, A1);
-	/*
-	 * c's write delays the first PREEMPT. The second PREEMPT and a1's command wait behind it.
-	 */
-	io_write(&wr, 0, 0, 1, data);
-	CU_ASSERT_FATAL(io_start(w[C], &wr));
-	CU_ASSERT_FATAL(wire_alive(w[C]));
+	/* Both PREEMPTs and a1's command wait behind c's change. */
+	daemon_touch("hang");
+	pr_block_changes(w[C], &select, (struct wire *[]){ w[B], w[A1] }, 2);
 	prout_set(&first, 0, PR_PREEMPT, TYPE_WERO, KB, KC, 0);
 	CU_ASSERT_FATAL(io_start(w[B], &first.io));
 	prout_set(&second, 0, PR_PREEMPT_AND_ABORT, TYPE_WERO, KB, KA, 0);
@@ -419,7 +414,7 @@ static void test_aborted_change(void)
 	CU_ASSERT(io_wait(&third.io, WIRE_MS));
 	CU_ASSERT(io_wait(&first.io, WIRE_MS) && !first.io.status);
 	CU_ASSERT(io_wait(&second.io, WIRE_MS) && !second.io.status);
-	CU_ASSERT(io_wait(&wr, WIRE_MS));
+	CU_ASSERT(io_wait(&select, WIRE_MS));
 	CU_ASSERT_EQUAL(io_result(&third.io), RES_ABORTED);
 	CU_ASSERT_FATAL(prfull_get(w[B], &f));
 	if (!(f.n == 1 && f.r[0].key == KB && f.r[0].holder)) {
@@ -461,8 +456,8 @@ static bool in_force(uint8_t sa)
 
 /*
  * A nexus loses its access between two units of a WRITE (SPC-4 5.13.1, 5.13.11.2.4.3). The change
- * waits for the unit in the backend, which is on the medium when the change is answered, and no
- * other unit follows. A READ is checked only once: it goes on, and the change does not wait for it.
+ * is answered although the unit in the backend hangs. That unit reaches the medium, and no other
+ * one follows. A READ is checked only once: it goes on, and the change does not wait for it.
  */
 static void test_between_units(void)
 {
@@ -489,10 +484,9 @@ static void test_between_units(void)
 		long_start(&io);
 		prout_set(&change, 0, cases[i].sa, cases[i].type, KB, cases[i].sa_key, 0);
 		CU_ASSERT_FATAL(io_start(w[B], &change.io));
-		CU_ASSERT(UNIT_AWAIT(in_force(cases[i].sa)));
-		CU_ASSERT(wire_quiet(w[B], 20) && !change.io.done);
-		daemon_remove("hang");
 		CU_ASSERT(io_wait(&change.io, WIRE_MS) && !change.io.status);
+		CU_ASSERT(in_force(cases[i].sa));
+		daemon_remove("hang");
 		CU_ASSERT(io_wait(&io, WIRE_MS));
 		CU_ASSERT_EQUAL(io_result(&io), cases[i].want);
 		io_read(&io, 0, 0, LONG, back);

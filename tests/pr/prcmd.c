@@ -405,3 +405,18 @@ void pr_daemon_restart(void)
 	else
 		daemon_restart();
 }
+
+void pr_block_changes(struct wire *w, struct io *select, struct wire *const *others, unsigned n)
+{
+	enum { MODE_SELECT = 0x15, PAGE_FORMAT = 0x10, MODES_CHANGED = 0x062a01 };
+	static uint8_t cache_off[24] = { [4] = 0x08, [5] = 18 };
+
+	io_tur(select, 0);
+	memcpy(select->cdb, (uint8_t[]){ MODE_SELECT, PAGE_FORMAT, 0, 0, sizeof(cache_off) }, 5);
+	select->wr = true;
+	select->buf = cache_off;
+	select->edtl = sizeof(cache_off);
+	CU_ASSERT_FATAL(io_start(w, select));
+	for (unsigned i = 0; i < n; i++)
+		CU_ASSERT_FATAL(UNIT_AWAIT(tur(others[i], 0) == MODES_CHANGED));
+}

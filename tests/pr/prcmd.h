@@ -151,4 +151,10 @@ uint32_t pr_random(uint32_t below);
 /* A clock in microseconds. */
 uint64_t pr_us(void);
 
+/*
+ * Turns the write cache of LUN 0 off, and does not wait for `select`. Later changes of that LUN
+ * wait for as long as its flushes hang. Takes the unit attention of n other sessions.
+ */
+void pr_block_changes(struct wire *w, struct io *select, struct wire *const *others, unsigned n);
+
 #endif

@@ -270,38 +270,31 @@ static uint64_t stores(void)
 
 /*
  * A cluster starts, and all paths register at once. Each registration counts in PRGENERATION, but
- * those that wait are stored together. Here they wait behind a PREEMPT of a write that hangs.
+ * those that wait are stored together. Here they wait behind a change whose flush hangs.
  */
 static void test_burst(void)
 {
 	enum { EACH = 16, ALL = SESSIONS * EACH, TOGETHER = 64 };
 	static struct prout p[ALL];
-	static uint8_t data[BLOCK];
-	struct wire *writer, *fencer;
-	struct prout preempt;
+	struct wire *holder;
 	uint64_t before;
 	uint32_t gen, g;
 	char lun[512];
-	struct io wr;
+	struct io select;
 
 	snprintf(lun, sizeof(lun),
-		 "      - {lun: 0, name: m0, backend: memory, size: 16M, filters: "
-		 "\"fault:op=write,while=%s,hang\"}\n",
+		 "      - {lun: 0, name: m0, path: m0.img, size: 16M, filters: "
+		 "\"fault:op=flush,while=%s,hang\"}\n",
 		 daemon_path("hang"));
 	pr_daemon(NULL, lun);
 	all_open();
-	writer = pr_open("writer", 1, 1);
-	fencer = pr_open("fencer", 1, 1);
-	CU_ASSERT(!prout(writer, PR_REGISTER, 0, 0, 1, 0));
-	CU_ASSERT(!prout(fencer, PR_REGISTER, 0, 0, 2, 0));
-	CU_ASSERT(!prout(fencer, PR_RESERVE, TYPE_WERO, 2, 0, 0));
+	holder = pr_open("holder", 1, 1);
+	CU_ASSERT(!prout(holder, PR_REGISTER, 0, 0, 2, 0));
+	CU_ASSERT(!prout(holder, PR_RESERVE, TYPE_WERO, 2, 0, 0));
 	keys(w[0], &gen);
 	before = stores();
 	daemon_touch("hang");
-	io_write(&wr, 0, 0, 1, data);
-	CU_ASSERT_FATAL(io_start(writer, &wr) && wire_alive(writer));
-	prout_set(&preempt, 0, PR_PREEMPT, TYPE_WERO, 2, 1, 0);
-	CU_ASSERT_FATAL(io_start(fencer, &preempt.io) && wire_alive(fencer));
+	pr_block_changes(holder, &select, w, SESSIONS);
 	for (unsigned i = 0; i < ALL; i++) {
 		prout_set(&p[i], 0, PR_REGISTER_AND_IGNORE, 0, 0, KEY + i, 0);
 		CU_ASSERT_FATAL(io_start(w[i % SESSIONS], &p[i].io));
@@ -309,18 +302,17 @@ static void test_burst(void)
 	for (unsigned i = 0; i < SESSIONS; i++)
 		CU_ASSERT_FATAL(wire_alive(w[i]));
 	daemon_remove("hang");
-	CU_ASSERT(io_wait(&preempt.io, WIRE_MS) && !preempt.io.status && io_wait(&wr, WIRE_MS));
+	CU_ASSERT(io_wait(&select, WIRE_MS) && !select.status);
 	for (unsigned i = 0; i < ALL; i++)
 		CU_ASSERT(io_wait(&p[i].io, WIRE_MS) && !p[i].io.status);
 	CU_ASSERT_EQUAL(keys(w[0], &g), SESSIONS + 1);
-	CU_ASSERT_EQUAL(g, gen + 1 + ALL);
+	CU_ASSERT_EQUAL(g, gen + ALL);
 	CU_ASSERT_EQUAL(stores() - before, 1 + ALL / TOGETHER);
 	/* Answered registrations are still there after kill -9. */
 	pr_daemon_kill();
 	for (unsigned i = 0; i < SESSIONS; i++)
 		wire_close(w[i]);
-	wire_close(writer);
-	wire_close(fencer);
+	wire_close(holder);
 	daemon_restart();
 	all_open();
 	CU_ASSERT_EQUAL(keys(w[0], NULL), SESSIONS + 1);

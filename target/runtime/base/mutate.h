@@ -27,8 +27,16 @@ enum {
 	MUT_EARLY_ANSWER,
 	/* ABORT TASK (SET), CLEAR TASK SET are answered with writes in the backend. */
 	MUT_ABORT_NO_DRAIN,
-	/* Nobody is kept from the blocks of aborted writes that hang. */
+	/* Nobody is kept from the blocks of aborted or fenced writes that hang. */
 	MUT_NO_BARRIER,
+	/* A fence is published before its drain. */
+	MUT_FENCE_SHOWS_EARLY,
+	/* The fenced host's writes still begin while the fence drains. */
+	MUT_FENCE_NO_HOLD,
+	/* A view that subscribes while a fence drains is not prepared for it. */
+	MUT_LATE_VIEW_UNPREPARED,
+	/* PERSISTENT RESERVE IN reports a value that other views do not have yet. */
+	MUT_PR_IN_EARLY,
 	/* A change of what another one has in the backend does not wait for it. */
 	MUT_OVERTAKEN,
 	/* A port that comes while a change is published gets the value before it. */
@@ -122,6 +130,8 @@ enum {
 	/* A reload is answered while the backend has writes of a host that may not write. */
 	MUT_REVOKED_UNAWAITED,
 	/* ---- Found by the directed cases of tests/sim. ---- */
+	/* GET LBA STATUS reports a hole that a write with a barrier is about to fill. */
+	MUT_HOLE_BEHIND_BARRIER,
 	/* An aborted command stays counted among those that wait for a rate limit. */
 	MUT_ABORTED_COUNTED,
 	/* The later units of UNMAP and WRITE SAME do not count against a rate limit. */

@@ -103,6 +103,8 @@ void lu_free(struct lu *lu)
 
 /* ---- subscriptions -------------------------------------------------------------------------- */
 
+static void prepare_view(struct lu *lu, struct lu_view *p);
+
 void lu_subscribe(struct msg *m)
 {
 	struct lu_view *p = caa_container_of(m, struct lu_view, subscribe);
@@ -117,6 +119,8 @@ void lu_subscribe(struct msg *m)
 	order_subscribe(&p->order); /* before the value, without which no command begins */
 	p->subscribe.fn = lu_view_subscribed;
 	reactor_send(p->reactor, &p->subscribe);
+	if (lu->unprepared && !MUTATION(MUT_LATE_VIEW_UNPREPARED))
+		prepare_view(lu, p);
 }
 
 /* ---- changes -------------------------------------------------------------------------------- */
@@ -439,6 +443,7 @@ static void publish_done(struct lu *lu)
 	lu_ref_put(lu->value);
 	lu->value = lu->next;
 	lu->next = NULL;
+	__atomic_store_n(&lu->publishes_reservations, false, __ATOMIC_RELEASE);
 	if (lu->share)
 		share_reserved(lu->share, v);
 	if (!cds_list_empty(&lu->away))
@@ -462,8 +467,35 @@ void lu_publish_acked(struct msg *m)
 		publish_done(lu);
 }
 
+static bool reservations_differ(const struct lu_value *old, const struct lu_value *next)
+{
+	const size_t size = pr_state_size(old->pr);
+
+	return size != pr_state_size(next->pr) || memcmp(old->pr, next->pr, size) != 0;
+}
+
+bool lu_publishes_reservations(const struct lu *lu)
+{
+	return __atomic_load_n(&lu->publishes_reservations, __ATOMIC_ACQUIRE);
+}
+
+static void note_send(struct lu_view *p, void (*fn)(struct msg *m))
+{
+	p->note.msg.fn = fn;
+	reactor_send(p->reactor, &p->note.msg);
+}
+
+static void note_fill(struct lu *lu, struct lu_view *p)
+{
+	p->note.value = lu_ref_get(lu->next);
+	p->note.fx = &lu->fx;
+	p->note.rq = &lu->last->rq;
+}
+
 static void publish(struct lu *lu)
 {
+	if (reservations_differ(&lu->value->v, &lu->next->v))
+		__atomic_store_n(&lu->publishes_reservations, true, __ATOMIC_RELEASE);
 	ua_change_establish(lu);
 	for (unsigned i = 0; i < reactor_count(); i++) {
 		struct lu_view *p = &lu->views[i];
@@ -472,14 +504,53 @@ static void publish(struct lu *lu)
 			continue;
 		if (!MUTATION(MUT_EARLY_ANSWER) || p->reactor == lu->home)
 			lu->acks++;
-		p->note.value = lu_ref_get(lu->next);
-		p->note.fx = &lu->fx;
-		p->note.rq = &lu->last->rq;
-		p->note.msg.fn = lu_view_publish;
-		reactor_send(p->reactor, &p->note.msg);
+		if (!p->note.value) /* a prepared view still reads it */
+			note_fill(lu, p);
+		note_send(p, lu_view_publish);
 	}
 	if (!lu->acks)
 		publish_done(lu);
+}
+
+void lu_prepare_acked(struct msg *m)
+{
+	struct lu *lu = caa_container_of(m, struct lu_view, note.msg)->lu;
+
+	assert(lu->unprepared > 0);
+	if (--lu->unprepared == 0)
+		publish(lu);
+}
+
+/* The limit counts from the arrival, so that the waits of several fences do not add up. */
+static void prepare_view(struct lu *lu, struct lu_view *p)
+{
+	const struct lu_change *first = cds_list_first_entry(&lu->changes, struct lu_change, link);
+
+	lu->unprepared++;
+	note_fill(lu, p);
+	p->note.deadline_ms = first->arrived_ms + DRAIN_LIMIT_MS;
+	note_send(p, lu_view_prepare);
+}
+
+/* Whether the next value may take the right to write from a nexus, or preempts and aborts one. */
+static bool may_fence(const struct lu *lu)
+{
+	const struct lu_value *old = &lu->value->v, *next = &lu->next->v;
+
+	if (lu->fx.nabort || next->reserved6)
+		return true;
+	return next->pr->type != PR_NONE && reservations_differ(old, next);
+}
+
+/* The next value is saved, if it has to be, and cannot be refused any more. */
+static void bring_into_force(struct lu *lu)
+{
+	if (may_fence(lu) && !MUTATION(MUT_FENCE_SHOWS_EARLY))
+		for (unsigned i = 0; i < reactor_count(); i++)
+			if (lu->subscribed[i])
+				prepare_view(lu, &lu->views[i]);
+	if (!lu->unprepared)
+		publish(lu);
 }
 
 static void persisted(void *arg, int err)
@@ -508,7 +579,7 @@ static void persisted(void *arg, int err)
 		lu->next->v.stored--;
 		lu->next->v.failed_stored = false;
 	}
-	publish(lu);
+	bring_into_force(lu);
 }
 
 /*
@@ -596,7 +667,7 @@ static void changes_begin(struct lu *lu)
 		ua_change_save(lu, &img, persisted);
 		return;
 	}
-	publish(lu);
+	bring_into_force(lu);
 }
 
 /*
@@ -692,15 +763,16 @@ static void change_arrived(struct msg *m)
 {
 	struct lu_change *c = caa_container_of(m, struct lu_change, msg);
 
+	c->arrived_ms = reactor_now_ms();
 	cds_list_add_tail(&c->link, &c->lu->changes);
 	change_next(c->lu);
 }
 
-static void change_send(struct lu *lu, struct lu_change *c)
+static void change_send(struct lu *lu, struct lu_change *c, void (*arrived)(struct msg *m))
 {
 	c->lu = lu;
 	c->from = reactor_self();
-	c->msg.fn = change_arrived;
+	c->msg.fn = arrived;
 	reactor_send(lu->home, &c->msg);
 }
 
@@ -710,12 +782,31 @@ void lu_change_submit(struct lu *lu, struct lu_change *c)
 	c->relay.left = false;
 	if (asks(c))
 		__atomic_add_fetch(&lu->asked[asked_slot(&c->rq.nexus)], 1, __ATOMIC_ACQUIRE);
-	change_send(lu, c);
+	change_send(lu, c, change_arrived);
 }
 
 /* A change that never comes into force. It is answered in its turn. */
 void lu_change_await(struct lu *lu, struct lu_change *c)
 {
 	c->fate = CHANGE_NEVER;
-	change_send(lu, c);
+	change_send(lu, c, change_arrived);
+}
+
+/* Its answer reaches the view before the next publish, because messages keep their order. */
+static void publish_waiter_arrived(struct msg *m)
+{
+	struct lu_change *c = caa_container_of(m, struct lu_change, msg);
+
+	if (lu_publishes_reservations(c->lu)) {
+		cds_list_add_tail(&c->link, &c->lu->over);
+		return;
+	}
+	c->msg.fn = change_answered;
+	reactor_send(c->from, &c->msg);
+}
+
+void lu_publish_await(struct lu *lu, struct lu_change *c)
+{
+	c->fate = CHANGE_NEVER;
+	change_send(lu, c, publish_waiter_arrived);
 }

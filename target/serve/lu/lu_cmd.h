@@ -112,7 +112,7 @@ enum lu_cmd_state {
 	LU_CMD_IDLE,
 	LU_CMD_DECIDING,  /* aborted when home had begun its change, or while its copy writes */
 	LU_CMD_SUBMITTED, /* a unit is in the backend */
-	LU_CMD_MARKED,	  /* the same, and the drain of the last publish covers that unit */
+	LU_CMD_MARKED,	  /* the same, and the drain of the last change covers that unit */
 	LU_CMD_STATES
 };
 
@@ -135,6 +135,7 @@ struct lu_cmd {
 	struct cds_list_head wait; /* a list where it waits: the view's, or one of its owner's */
 	bool dead;		   /* aborted: no further unit begins */
 	bool through;	     /* has FUA only because home does not know yet that its nexus writes */
+	bool barred;	     /* its IO_EXTENT covers blocks that have a barrier */
 	uint8_t unmap_place; /* enum unmap_place */
 	uint32_t left;	     /* not 0: over for its initiator; bytes of buffers, plus 1 */
 	struct gate_flow *flow; /* drive_queue.h: it has a place in the window, or waits; or NULL */

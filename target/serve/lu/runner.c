@@ -637,12 +637,25 @@ static void run(struct runner *r, enum scsi_event ev)
 	}
 }
 
+/* PERSISTENT RESERVE IN shows only what all reactors enforce. True: r waits for that. */
+__attribute__((noinline)) static bool await_publish(struct runner *r)
+{
+	const struct lun_gate *g = r->cmd.gate;
+
+	if (!g || !lu_publishes_reservations(g->view->lu) || MUTATION(MUT_PR_IN_EARLY))
+		return false;
+	lu_publish_await(g->view->lu, request_new(r, RUNNER_BEHIND_CHANGES));
+	return true;
+}
+
 void runner_start(struct runner *r)
 {
 	const uint8_t opcode = r->cmd.scsi.cdb[0];
 
 	assert(r->state == RUNNER_NEW);
 	if ((opcode == OPCODE_PR_IN || is_mode_sense(opcode)) && await_own_changes(r))
+		return;
+	if (opcode == OPCODE_PR_IN && await_publish(r))
 		return;
 	run(r, SCSI_EV_ARRIVED);
 }
