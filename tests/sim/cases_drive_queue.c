@@ -142,6 +142,21 @@ CASE(fence_waits_only_for_the_window)
 		EXPECT(request_wait(writes[i]) == SAM_RESERVATION_CONFLICT && data_of(i) == 0);
 }
 
+/* The fence leaves the writes in the window. Those behind them never reach the drive. */
+CASE(fence_on_hung_drive_empties_its_queue)
+{
+	struct client *other;
+
+	start_waiting(&other);
+	expect_answer("the fence", send_pr_out(other, 0, PREEMPT, 2, 1), SAM_GOOD, SEC);
+	for (unsigned i = WINDOW; i < DEPTH; i++)
+		EXPECT(request_wait(writes[i]) == SAM_RESERVATION_CONFLICT);
+	disk_hold(0, 0);
+	sim_run_on(SEC);
+	for (unsigned i = 0; i < DEPTH; i++)
+		EXPECT((data_of(i) != 0) == (i < WINDOW));
+}
+
 CASE(newer_data_wins_over_the_drive_queue)
 {
 	struct client *other;

@@ -104,6 +104,28 @@ CASE(fence_shows_after_slow_write)
 	EXPECT(disk_block(0, BLOCK)[0] == LATE && !disk_block(0, OTHER_BLOCK)[0]);
 }
 
+/* Two sessions use at most two of the three reactors, so the third view subscribes late. */
+CASE(new_session_during_fence)
+{
+	enum { SESSIONS = 8 };
+	struct request *fence;
+
+	server_start((struct setup){ 0 });
+	b = client_login("b", 1, 1);
+	expect_good(send_pr_out(b, 0, REGISTER, 0, KEY_B));
+	a = client_login("a", 0, 1);
+	hang_write(a, BLOCK);
+	fence = send_pr_out(b, 0, RESERVE, KEY_B, 0);
+	sim_run_on(JITTER);
+	for (uint8_t isid = 1; isid <= SESSIONS; isid++)
+		send_write(client_login("a", isid, 1), 0, OTHER_BLOCK, 1, LATE);
+	expect_answer("the fence", fence, SAM_GOOD, LIMIT);
+	if (disk_block(0, OTHER_BLOCK)[0])
+		fail("a write of the fenced host has begun while the fence drained");
+	disk_release_oldest(0);
+	sim_run_on(JITTER);
+}
+
 static void only_its_blocks_wait(enum pr_action action)
 {
 	struct request *write, *read;
