@@ -86,6 +86,35 @@ CASE(quiet_hosts_and_heartbeats_pass_the_drive_queue)
 	expect_writes(DEPTH);
 }
 
+/* With sectors of 4 KiB, sanlock's commands are as long as those of the VMs on its host. */
+CASE(lease_renewal_passes_its_hosts_drive_queue)
+{
+	enum { LEASE = 4096, LONG = 256, FAR = 24576 };
+	struct request *renewal, *reads[DEPTH];
+	struct client *c;
+
+	drives_set_window(WINDOW);
+	server_start((struct setup){ .blocks = FAR + LONG });
+	c = client_login("a", 1, 1);
+	for (unsigned i = 0; i < 2; i++)
+		expect_good(send_write(c, 0, LEASE, BLOCKS, 1));
+	disk_hold(0, WRITES | 1U << IO_READ);
+	send_writes(c);
+	for (unsigned i = 0; i < DEPTH; i++)
+		reads[i] = send_read(c, 0, FAR, LONG);
+	sim_run_on(4 * JITTER);
+	for (unsigned writing = 0; writing < 2; writing++) {
+		renewal =
+			writing ? send_write(c, 0, LEASE, BLOCKS, 2) : send_read(c, 0, LEASE, LONG);
+		sim_run_on(JITTER);
+		disk_release_newest(0);
+		sim_run_on(4 * JITTER);
+		EXPECT(renewal->done_at && renewal->status == SAM_GOOD);
+	}
+	expect_writes(DEPTH);
+	expect_good(reads[LAST]);
+}
+
 CASE(short_write_does_not_overtake_in_the_drive_queue)
 {
 	struct client *other, *c = start_waiting(&other);

@@ -12,8 +12,8 @@
 #define SEC (1000 * MS)
 
 enum { KIB = 1024, MIB = 1024 * KIB, HOSTS_MAX = 65, DEPTH_MAX = 128, DISKS_MAX = 128, DRIVE = 1 };
-enum { RETRY_MS = 50 };				 /* as in drive_queue.c */
-enum { CACHE = DISKS_MAX, NONE, CACHE_US = 50 }; /* the cache is one more disk */
+enum { RETRY_MS = 50 };					     /* as in drive_queue.c */
+enum { CACHE = DISKS_MAX, NONE = CACHE + 1, CACHE_US = 50 }; /* the cache is one more disk */
 
 /* ---- the model ------------------------------------------------------------------------------ */
 

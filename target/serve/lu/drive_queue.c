@@ -4,10 +4,13 @@
 #include <stdlib.h>
 
 #include "target/runtime/base/mutate.h"
+#include "target/serve/qos/heartbeat.h"
+
+/* Tiny commands are heartbeats, leases and labels. Longer heartbeats show by their addresses. */
+enum flow_class { CLASS_TINY, CLASS_HEARTBEAT, CLASS_SHORT, CLASS_LONG, CLASSES };
 
 enum {
-	TINY_BELOW = 4096, /* bytes; such commands are heartbeats, leases and labels */
-	CLASSES = 3,	   /* tiny, short and long */
+	TINY_BELOW = 4096, /* bytes */
 	FLOWS = 2 * CLASSES,
 	RETRY_MS = 50, /* how soon a flow notices a larger share */
 };
@@ -18,6 +21,12 @@ struct gate_flow {
 	const struct drive_queue_ops *ops;
 	struct cds_list_head waiting; /* by lu_cmd.wait, oldest first */
 	struct timer timer;	      /* armed only while commands wait */
+};
+
+/* What lun_gate.flows points to. */
+struct gate_flows {
+	struct gate_flow flows[FLOWS]; /* those of reads, then those of writes */
+	struct heartbeat_history history;
 };
 
 /* ---- the view's drive ----------------------------------------------------------------------- */
@@ -81,11 +90,29 @@ static bool has_overlapping_waiter(const struct gate_flow *f, struct span range)
 	return false;
 }
 
-/* A write joins a waiting one of another length for the same blocks, so as not to overtake it. */
+/* Also remembers the command. */
+static enum flow_class classify(const struct lu_cmd *c, struct span range)
+{
+	struct heartbeat_history *history = &((struct gate_flows *)c->gate->flows)->history;
+	const struct block_access access = { .off = range.off,
+					     .len = range.len,
+					     .writes = c->scsi.io.op == IO_WRITE };
+	const bool is_heartbeat = heartbeat_match(history, access) == HEARTBEAT_LIKELY;
+
+	if (heartbeat_is_sector(access))
+		heartbeat_note(history, access);
+	if (range.len < TINY_BELOW)
+		return CLASS_TINY;
+	if (is_heartbeat)
+		return CLASS_HEARTBEAT;
+	return range.len < BULK_MIN ? CLASS_SHORT : CLASS_LONG;
+}
+
+/* A write joins a waiting one of another class for the same blocks, so as not to overtake it. */
 static struct gate_flow *flow_for(const struct lu_cmd *c)
 {
 	const struct span range = range_of(c);
-	const unsigned class = (range.len >= TINY_BELOW) + (range.len >= BULK_MIN);
+	const enum flow_class class = classify(c, range);
 	struct gate_flow *reads = c->gate->flows, *writes = reads + CLASSES;
 
 	if (c->scsi.io.op == IO_READ)
@@ -135,13 +162,15 @@ static void flow_serve(struct timer *t)
 
 static struct gate_flow *flows_new(struct lun_gate *g, const struct drive_queue_ops *ops)
 {
-	struct gate_flow *flows = calloc(FLOWS, sizeof(*flows));
+	struct gate_flows *all = calloc(1, sizeof(*all));
 
-	for (unsigned i = 0; flows && i < FLOWS; i++) {
-		flows[i] = (struct gate_flow){ .gate = g, .ops = ops, .timer.fn = flow_serve };
-		CDS_INIT_LIST_HEAD(&flows[i].waiting);
+	if (!all)
+		return NULL;
+	for (struct gate_flow *f = all->flows; f < all->flows + FLOWS; f++) {
+		*f = (struct gate_flow){ .gate = g, .ops = ops, .timer.fn = flow_serve };
+		CDS_INIT_LIST_HEAD(&f->waiting);
 	}
-	return flows;
+	return all->flows;
 }
 
 static bool may_wait(const struct lu_cmd *c)

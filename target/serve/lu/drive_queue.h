@@ -3,8 +3,9 @@
  * Keeps the queue of a saturated drive in the daemon, where commands can be aborted and shared
  * fairly. The drive gets only as many reads and writes as keep it busy (qos/drive.h).
  *
- * A gate has a flow for each direction and class of length, so a host's heartbeat does not wait
- * behind its own copy. A command keeps its place in the window until it ends.
+ * In each direction, a gate has flows for three classes of length, and one for heartbeats
+ * (qos/heartbeat.h). So these do not wait behind their own host's load. A command keeps its place
+ * in the window until it ends.
  *
  * A waiting command has no range and no unit, and a read has no buffer. So neither a fence nor a
  * quiesce waits for it, and an abort ends it at once. A waiting write is announced to order/.
