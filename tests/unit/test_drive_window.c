@@ -437,13 +437,20 @@ static void test_drive_that_becomes_fast_loses_its_window(void)
 
 static void test_one_pause_does_not_cut_the_window(void)
 {
+	uint64_t size;
 	double before;
 
 	world_begin((struct model){ 12, 6 * MS, 16, .flush_ns = 30 * MS });
 	add_hosts(16, 32, 4 * KIB);
 	run(15 * SEC);
 	before = run(15 * SEC);
+	size = w.drive->window.size;
 	pause_drive(3 * SEC);
+	run(20 * MS);
+	CU_ASSERT(w.drive->window.phase == WINDOW_SPIKE && w.drive->window.size == size);
+	while (w.drive->window.phase == WINDOW_SPIKE)
+		step();
+	CU_ASSERT(w.drive->window.size >= size * 2 / 3); /* it may have been a probe */
 	expect_within("throughput after it", run(2 * SEC) / before, 0.9, 1.1);
 	world_end();
 }
@@ -471,14 +478,16 @@ static void test_distant_store_is_not_saturated(void)
 {
 	unsigned alarms = 0;
 
-	world_begin(distant);
-	add_hosts(4, 32, 4 * KIB);
-	for (unsigned i = 0; i < 600; i++) {
-		run(SEC / 5);
-		alarms += state().saturated;
+	for (uint64_t latency_ns = distant.latency_ns; latency_ns < 3 * SEC; latency_ns *= 2) {
+		world_begin((struct model){ .disks = distant.disks, .latency_ns = latency_ns });
+		add_hosts(4, 32, 4 * KIB);
+		for (unsigned i = 0; i < 600; i++) {
+			run(latency_ns);
+			alarms += state().saturated;
+		}
+		world_end();
+		expect_within("alarms", alarms, 0, 0);
 	}
-	CU_ASSERT_EQUAL(alarms, 0);
-	world_end();
 }
 
 static void test_bursts_and_hangs_are_no_saturation(void)

@@ -89,7 +89,9 @@ static void spike_end(struct drive_window *w, const struct window_result *result
 		      struct window_load load)
 {
 	const uint64_t known = w->steady.size;
-	const double estimate = result->rate * FIRST_WINDOW_MS * MS;
+	/* A distant store needs its own latency's worth of work, however long that is. */
+	const uint64_t own_ns = known ? 0 : w->round.shortest_ns + w->round.shortest_ns / 3;
+	const double estimate = result->rate * (double)max_u64(FIRST_WINDOW_MS * MS, own_ns);
 	const bool lasts = result->latency_ns > spike_latency_ns(w, known) / (known ? 2 : 1);
 
 	if (!lasts || (known && (double)known <= estimate)) {
@@ -254,6 +256,7 @@ void drive_window_note(struct drive_window *w, uint64_t cost, uint64_t latency_n
 	r->cost += cost;
 	r->busy_ns += busy_ns + 1;
 	r->latency_ns += latency_ns;
+	r->shortest_ns = r->samples ? min_u64(r->shortest_ns, latency_ns) : latency_ns;
 	r->longest_ns = max_u64(r->longest_ns, latency_ns);
 	r->running += load.running;
 	r->samples++;

@@ -37,7 +37,7 @@ struct window_round {
 	uint64_t settle, settled_ns;
 	uint64_t goal;				     /* cost after which it may end */
 	uint64_t cost, busy_ns, latency_ns, running; /* sums over the samples */
-	uint64_t longest_ns;
+	uint64_t shortest_ns, longest_ns;
 	unsigned samples, held_samples;
 };
 
