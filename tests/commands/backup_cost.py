@@ -43,6 +43,11 @@ class Tables(OpenTest):
         self.backup()
         self.assertLess(bytes_read(self.daemon.process.pid) - before, self.TABLES * TABLE_SIZE // 2)
 
+    def test_a_merge_reads_no_hashes_of_other_tables(self):
+        before = bytes_read(self.daemon.process.pid)
+        self.text("backup", "delete", "--force", "job", f"disk@{self.first}")
+        self.assertLess(bytes_read(self.daemon.process.pid) - before, 1.5 * self.TABLES * TABLE_SIZE)
+
     def test_opening_reads_only_the_tables_in_use(self):
         self.open()
         self.assert_page(self.BLOCKS[-1] * BLOCK)
@@ -95,6 +100,25 @@ class Tables(OpenTest):
         for name in self.versions():
             self.text("backup", "delete", "--force", "job", f"disk@{name}")
         self.assertEqual(self.caches(), [])
+
+
+class LargeDisk(BackupTest):
+    SIZE = 1 << 40
+
+    def test_a_deletion_reads_only_the_headers_of_other_versions(self):
+        def deletion():
+            oldest, before = next(iter(self.versions())), bytes_read(self.daemon.process.pid)
+            self.text("backup", "delete", "--force", "job", f"disk@{oldest}")
+            return bytes_read(self.daemon.process.pid) - before
+
+        self.add_job("manual=on", "keep_last=99")
+        costs = []
+        for runs in 3, 7:
+            for _ in range(runs):
+                self.backup()
+            costs.append(deletion())
+        index = self.SIZE // TABLE * 8
+        self.assertLess(costs[1] - costs[0], 6 * 2 * index)  # the listing before it reads each index once
 
 
 class Restore(BackupTest):
