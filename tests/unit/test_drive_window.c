@@ -455,6 +455,16 @@ static void test_one_pause_does_not_cut_the_window(void)
 	world_end();
 }
 
+static void test_pause_does_not_inflate_the_first_window(void)
+{
+	world_begin(one_disk);
+	add_hosts(64, 32, 4 * KIB);
+	pause_drive(3 * SEC);
+	run(SEC);
+	expect_within("commands", (double)state().window / WINDOW_COMMAND, 1, 100);
+	world_end();
+}
+
 static void test_window_follows_a_drive_that_becomes_slow(void)
 {
 	const struct host *quiet;
@@ -510,5 +520,6 @@ UNIT_MAIN("drive_window", UNIT(test_throughput_is_kept), UNIT(test_quiet_host_is
 	  UNIT(test_slow_requests_do_not_inflate_the_window), UNIT(test_job_takes_its_share),
 	  UNIT(test_fast_drive_gets_no_window), UNIT(test_drive_that_becomes_fast_loses_its_window),
 	  UNIT(test_one_pause_does_not_cut_the_window),
+	  UNIT(test_pause_does_not_inflate_the_first_window),
 	  UNIT(test_window_follows_a_drive_that_becomes_slow),
 	  UNIT(test_distant_store_is_not_saturated), UNIT(test_bursts_and_hangs_are_no_saturation))

@@ -85,13 +85,22 @@ static void spike_begin(struct drive_window *w, uint64_t now)
 	w->round = (struct window_round){ 0 };
 }
 
+/*
+ * A distant store needs its own latency's worth of work, however long that is. But a pause also
+ * lengthens all latencies, so only work that was seen to complete counts.
+ */
+static double parallel_work(const struct window_round *r, const struct window_result *result)
+{
+	return clamp(result->rate * (double)r->shortest_ns, 0, (double)r->cost) * 4 / 3;
+}
+
 static void spike_end(struct drive_window *w, const struct window_result *result, uint64_t now,
 		      struct window_load load)
 {
 	const uint64_t known = w->steady.size;
-	/* A distant store needs its own latency's worth of work, however long that is. */
-	const uint64_t own_ns = known ? 0 : w->round.shortest_ns + w->round.shortest_ns / 3;
-	const double estimate = result->rate * (double)max_u64(FIRST_WINDOW_MS * MS, own_ns);
+	const double estimate =
+		clamp(result->rate * FIRST_WINDOW_MS * MS,
+		      known ? 0 : parallel_work(&w->round, result), WINDOW_UNLIMITED);
 	const bool lasts = result->latency_ns > spike_latency_ns(w, known) / (known ? 2 : 1);
 
 	if (!lasts || (known && (double)known <= estimate)) {
