@@ -931,28 +931,34 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	can be read. No existing file is overwritten, and no disk that is copied. A new device gets a label,
 	and the LUN its *data_offset*. If the device is too small for that, the plan says so.
 
-	After the copy, the command asks before it fills unreadable ranges from snapshots that are newer
+	A healthy disk that is served stays online. The daemon copies it as a job, and repeats the hosts'
+	writes in the copy. *job cancel* ends that move, and the plan's later ones. If the copy meets a read
+	error, the disk is copied offline like any other, unless it is in use.
+
+	After an offline copy, the command asks before it fills unreadable ranges from snapshots that are newer
 	than the backup, then from the backup, and else with zeroes. Without a terminal it fails instead,
 	and leaves the LUN offline; *--accept-data-loss* answers the question. A disk can have at most 10000
 	such ranges. A read that takes five minutes ends the copy.
 
 	No login is refused. A disk that was online and is copied completely goes online again. Any other
 	stays offline unless *--hosts-restarted* is given, and so does one that was offline and is not named.
-	A LUN that is in use is refused if it can still be read, or with *--hosts-restarted*. Restoring over
+	Unless it stays online, a LUN that is in use is refused if it can still be read, or with *--hosts-restarted*. Restoring over
 	the device from which the LUN was served needs *--force*.
 
 	_OLD_ is a path or its beginning, and also applies to *snapshots.dir* of these LUNs, and to
-	*data_dir* unless a disk in it stays. For a LUN's name, _NEW_ is a path, *overwrite* (a device),
+	*data_dir* unless a disk in it stays. *data_dir* also follows its last disk to another file system.
+	API tokens get the new directories of their disks, and lose those that are left empty. For a LUN's name, _NEW_ is a path, *overwrite* (a device),
 	*backup* (restore it even if it can be read), *skip* or *newest*. An argument without "=" is a
 	destination to read beside those of the jobs.
 
 	A repeat, also without arguments, continues the plan in _holdfast.yaml.replacement_, and tries the
 	unreadable ranges again. If the old disk is gone by then, *--force* counts its rest as unreadable.
 	Other arguments make a new plan, as do the same ones once a version to restore is known to be damaged.
-	*lun online*, or *lun set* with a *path*, cancels the unfinished move of a LUN.
+	*lun online*, or *lun set* with a *path*, cancels the unfinished move of an offline LUN.
 
 	The JSON has only the plan's *luns*, which also have *old_path* and *readable*; *data_dir* if that
-	changes; and *installed* once the plan has begun. A moved LUN has *snapshots* (*name*, *path*, *time*),
+	changes; *tokens*, with the new directories of each; and *installed* once the plan has begun.
+	A moved LUN has *stays_online*, *snapshots* (*name*, *path*, *time*),
 	*flush_failed*, and later *copied* (bytes), *unreadable_bytes* and *unreadable*. Those ranges have
 	*offset* and *length*, and once they are filled a *source* ("snapshot", "backup" or "zeroes") and its
 	*name*. *needs_consent* is true if only *--accept-data-loss* is missing. *uncertain* is as for

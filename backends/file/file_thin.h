@@ -13,7 +13,10 @@
 #ifndef BACKENDS_FILE_THIN_H
 #define BACKENDS_FILE_THIN_H
 
+#include <stdbool.h>
 #include <stdint.h>
+
+struct store;
 
 /*
  * Makes len bytes at off of the block device fd read as zeroes; both are multiples of its logical
@@ -21,5 +24,10 @@
  * the zeroes. Blocks; nothing else may write to the range meanwhile.
  */
 int file_thin_zero(int fd, uint64_t off, uint64_t len);
+/*
+ * The same for any file or device, in the way that takes the least space. allocated: a file keeps
+ * its blocks instead.
+ */
+int file_zero_store(const struct store *s, uint64_t off, uint64_t len, bool allocated);
 
 #endif

@@ -45,6 +45,8 @@ bool config_is_lost(const char *cloning); /* which may be NULL */
 #define CONFIG_MOVING	     "being-moved-"
 /* With the first 8 digits of the LU's UUID, it ends the name of such a copy until that is whole. */
 #define CONFIG_MOVING_SUFFIX ".part-"
+/* The kind of the job that copies a disk which stays online. */
+#define CONFIG_MOVING_JOB    "storage replace"
 bool config_is_moving(const char *cloning);
 /* In any target; or NULL. */
 const struct config_lun *config_lun_named(const struct config *c, const char *name);

@@ -6,6 +6,7 @@ import http.client
 import itertools
 import json
 import os
+import pathlib
 import re
 import resource
 import sys
@@ -331,6 +332,31 @@ class Calls(Fixture):
         before = self.config.read_text()
         self.gives("refused", "cloneSnapshot", disk="d", snapshot="s", clone="stray")
         self.assertEqual(self.config.read_text(), before)
+
+    def test_the_token_follows_its_disks(self):
+        def move(*arguments):
+            line = "--json", "storage", "replace", *arguments
+            self.cli(*line, "--plan", json.loads(self.cli(*line, "--dry-run"))["id"])
+
+        def paths():
+            return {lun["name"]: pathlib.Path(lun["backing_store"]) for lun in json.loads(self.cli("--json", "lun", "list"))["luns"]}
+        new = self.dir / "new"
+        self.create("d")
+        self.create("e")
+        with self.assertRaisesRegex(AssertionError, "token main would also get outside"):
+            move(f"d={self.dir}/d.img")
+        move(f"d={new}/d.img")
+        self.gives(201, "createSnapshot", disk="d", snapshot="s")
+        self.gives(201, "cloneSnapshot", disk="d", snapshot="s", clone="copy")
+        self.assertEqual((self.names(), self.gives(200, "getStatus")["provisioned"]), (["copy", "d", "e"], 4 * M))
+        move(f"{self.disks}={new}")
+        self.create("f")
+        self.assertEqual({paths()[name].parent for name in self.names()}, {new})
+        [token] = json.loads(self.cli("--json", "token", "list"))["tokens"]
+        self.assertEqual((token["directory"], token.get("other_directories")), (str(new), None))
+        old = paths()["e"]
+        self.gives(200, "deleteDisk", disk="e")
+        self.assertFalse(old.exists())
 
     def test_store_cannot_grow(self):
         disk = self.create("d")

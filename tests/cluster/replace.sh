@@ -107,12 +107,22 @@ guest b 'for disk in vms sql; do
 server 'holdfast backup run nightly; holdfast backup verify nightly; holdfast snapshot create vms sql new; holdfastd --check
 	fails grep "lacks the LUN" /hf/c/journal.log /hf/c/replace.log'
 
-say "a drive that works moves to another one, with its latest data, its identity and its fence"
+say "a drive that works moves to another one while its host writes, with its latest data, its identity and its fence"
 guest a 'dd if=/dev/urandom of=/dev/sql bs=1M seek=20 count=2 oflag=direct conv=fsync; dd if=/dev/sql of=/tmp/sql bs=1M iflag=direct'
-server 'holdfast lun offline --force sql
-	set -- storage replace --hosts-restarted sql=/dev/sdc
+guest_start a 'background
+	until [ -e /tmp/stop ]; do
+		head -c 64k /dev/urandom >/tmp/block; at=$((RANDOM % 512))
+		dd if=/tmp/block of=/dev/sql bs=64k seek=$at oflag=direct status=none
+		dd if=/tmp/block of=/tmp/sql bs=64k seek=$at conv=notrunc status=none
+		touch /tmp/writing
+	done'
+guest a 'wait_for test -e /tmp/writing'
+server 'set -- storage replace sql=/dev/sdc
+	holdfast "$@" --dry-run | grep "while it stays online"
 	holdfast "$@" --plan $(holdfast "$@" --dry-run | sed -n "s/^Plan ID: //p") 2>&1 | grep "moved LUN sql"
 	udevadm settle; holdfastd --check; holdfast backup run nightly'
+guest a 'touch /tmp/stop'
+guest_wait a >/dev/null
 expect "the drives of the daemon's user" "$(guest_says c 'find /dev -type b -user holdfast' | xargs)" /dev/sdc
 guest a 'wait_for sg_turs /dev/sql; dd if=/dev/sql bs=1M iflag=direct | cmp - /tmp/sql'
 expect "the disks' identities" "$(identities)" "$before"

@@ -19,8 +19,9 @@ class HealthyDisk(GuideTest):
         self.run_guide("move-disk", "check")
         self.assertEqual(self.initiators.read(self.log_in("hv2", "data"), {"lun": 0}), 7)
         self.assertNotIn("before", self.text("snapshot", "list", "csv1"))
+        self.text("snapshot", "create", "csv1", "meanwhile")
         self.run_guide("move-disk", "snapshots")
-        self.assertIn("before", self.text("snapshot", "list", "csv1"))
+        self.assertRegex(self.text("snapshot", "list", "csv1"), "(?s)before.*meanwhile")
 
 
 main()

@@ -16,56 +16,10 @@ from command import HANG_S, PROGRAMS, main, soon
 from failing_disk import EVERYTHING, FailingDisk, evict, extents
 from hung_flush import stored_record
 from injector import HOLD, MODES, Injector
-from replace_fixture import EachFault, ReplaceTest, SmallDrives
+from move_fixture import K, MoveTest
+from replace_fixture import EachFault, SmallDrives
 
-K = 1024
 CONSENT = "--accept-data-loss"
-
-
-class MoveTest(ReplaceTest):
-    def setUp(self):
-        super().setUp()
-        self.new = self.root / "new"
-        self.mapping = f"{self.data}={self.new}"
-
-    def write(self, lun, offset, length, value):
-        session = self.login("a")
-        for at in range(offset, offset + length, 4 * K):
-            self.does(session, lun, "fill", at // 512, 4 * K, value)
-        self.does(session, lun, "sync")
-        session.s.close()
-
-    def start(self, *arguments):
-        """The JSON of a new plan's first run, which may fail."""
-        return self.attempt("--json", "--plan", self.plan(*arguments)["id"], *arguments).json()
-
-    def ranges(self, result, name):
-        lun = next(lun for lun in result["luns"] if lun["name"] == name)
-        return [(each["offset"], each["length"], each.get("source")) for each in lun["unreadable"]]
-
-    def stored(self, lun):
-        return pathlib.Path(self.data, self.luns()[lun]["backing_store"])
-
-    def states(self):
-        return [lun["state"] for lun in self.luns().values()]
-
-    def assert_bytes(self, lun, expected):
-        found = self.stored(lun).read_bytes()
-        self.assertEqual((len(found), [at for at in range(0, len(expected), 512) if found[at:at + 512] != expected[at:at + 512]]),
-                         (len(expected), []))
-
-    def in_background(self, *arguments):
-        process = self.enterContext(subprocess.Popen(["env", *self.environment, PROGRAMS / self.CLI, *self.line(*arguments)],
-                                                     stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
-                                                     text=True))
-        self.addCleanup(process.kill)
-        return process
-
-    def plan_file(self):
-        return self.config.with_name("holdfast.yaml.replacement") / "plan.json"
-
-    def progress(self):
-        return json.loads(self.plan_file().read_text())["luns"][0]
 
 
 class Healthy(MoveTest):
@@ -79,12 +33,13 @@ class Healthy(MoveTest):
         self.repository.rename(self.root / "away")
         before = {path.name: (path.read_bytes(), path.stat().st_mtime_ns) for path in self.data.glob("*.img")}
         plan = self.attempt("--dry-run", self.mapping).out
-        self.assertRegex(plan, f"second +moved.*\n +from {self.data}/second.img\n.*become zeroes, because there is no backup")
+        self.assertRegex(plan, f"second +moved.*\n +from {self.data}/second.img, while it stays online\n.*become zeroes")
         self.assertIn(f"the snapshots of disk stay in {self.data}/disk.img.snapshots", plan)
         self.assertEqual(self.recover(self.mapping), "moved moved moved")
         self.assert_restored([2, 2, 2])
         self.assertEqual({path.name: (path.read_bytes(), path.stat().st_mtime_ns) for path in self.data.glob("*.img")}, before)
-        self.assertEqual({path.name: path.read_bytes() for path in self.new.glob("*.img*")}, {name: was[0] for name, was in before.items()})
+        self.assertEqual({path.name: path.read_bytes() for path in self.new.glob("*.img*") if path.is_file()},
+                         {name: was[0] for name, was in before.items()})
         self.assertLess((self.new / "second.img").stat().st_blocks * 512, M)
 
         self.text("lun", "offline", "--force", "disk")
@@ -202,17 +157,19 @@ class Healthy(MoveTest):
         injector = Injector(self.dir / "faults")
         self.environment = injector.environment
         injector.arm(MODES["fail"], 1, "fdatasync .part-")
+        self.text("lun", "offline", "--force", "second")
         result = self.start(f"second={self.new}/second.img")
         self.assertEqual((result["complete"], self.progress()["copied"]), (False, 0), injector.hit())
-        self.assertEqual(self.attempt().status, 0)
+        self.assertEqual(self.attempt("--hosts-restarted").status, 0)
         self.assert_restored([2, 2, 2])
 
     def test_the_next_backup_reads_all_data(self):
-        """A copy may differ from the old disk where no host has written."""
+        """An offline copy may differ from the old disk where no host has written."""
         self.text("lun", "set", "second", f"snapshots.dir={self.place(self.root / 'snapshots')}")
         self.text("backup", "run", "job")
         self.assertRegex(self.text("backup", "run", "job"), r"second@\S+ 0B read")
-        self.recover(f"second={self.new}/second.img")
+        self.text("lun", "offline", "--force", "second")
+        self.recover(f"second={self.new}/second.img", "--hosts-restarted")
         self.assertRegex(self.text("backup", "run", "job"), r"second@\S+ [1-9]\S* read")
 
     def place(self, directory):
@@ -612,6 +569,7 @@ class OnFailingDevice(MoveTest):
 
     def interrupt_in_the_middle(self, wait):
         """The first half comes from the page cache, and the next read hangs. Returns what the command says."""
+        self.text("lun", "offline", "--force", "second")
         self.mount(self.new, "16M")
         run("mount", "-o", "remount,ro", self.new)
         self.assertIn("Read-only", self.start(self.moved)["error"]["message"])
@@ -643,17 +601,18 @@ class Device(OnFailingDevice):
         said = self.interrupt_in_the_middle(lambda command: command.stderr.readline() + self.attempt().err)
         self.assertRegex(said, "(?s)has not answered for 10 s.*another command.*interrupted")
         self.drive.fail(0, 4 * M)
-        self.assertEqual(self.ranges(self.attempt("--json").json(), "second"), [])
+        self.assertEqual(self.ranges(self.attempt("--json", "--hosts-restarted").json(), "second"), [])
         self.assert_bytes("second", self.expected)
         self.assert_restored([2, 2, 2])
 
     def test_the_last_flush_hangs(self):
         """The command would poll the LUN's state for a minute, so it is interrupted there."""
+        self.text("lun", "set", "second", "filters=fault:op=read,off=4K,len=512")  # so that it is copied offline
         injector, plan = Injector(self.dir / "faults"), self.plan(self.moved)["id"]
         self.environment = injector.environment
         self.drive.hang("flush")
         command = self.in_background("--plan", plan, self.moved)
-        soon(lambda: self.plan_file().exists() and json.loads(self.plan_file().read_text()).get("installed"))
+        soon(lambda: "being-moved" in self.config.read_text())
         injector.arm(HOLD, 50, "connect")
         soon(injector.hit)
         command.send_signal(signal.SIGINT)

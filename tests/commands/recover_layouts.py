@@ -137,11 +137,10 @@ class Api(RecoverTest):
         shutil.rmtree(self.data)
         self.assert_clients_continue()
 
-    def test_a_new_drive_needs_new_tokens(self):
+    def test_a_token_follows_a_restored_disk(self):
         self.text("lun", "offline", "second")
-        self.await_copy(lambda copy: "used.token" in str(copy["files"]))
         (self.data / "vms/second.img").unlink()
-        self.assertIn(f"api/used.token reaches only disks in {self.data}/vms: replace it with a token for {self.root}/new",
+        self.assertIn(f"token used follows its disks to {self.root}/new",
                       self.json("storage", "replace", "--dry-run", f"{self.data}/vms={self.root}/new")["notes"])
 
     def test_a_daemon_that_runs_as_root(self):

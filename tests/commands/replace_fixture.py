@@ -72,9 +72,9 @@ class EachFault:
 
 class SmallDrives(Drives):
     """The old drive, its replacement, another LUN's, a smaller one, and one with larger sectors."""
-    def __init__(self, test):
-        self.kinds = enumerate([("2M", "512"), ("3M", "512"), ("2M", "512"), ("1M", "512"), ("2M", "4096")])
-        super().__init__(test, pathlib.Path("/"), test.dir, 5)
+    def __init__(self, test, kinds=(("2M", "512"), ("3M", "512"), ("2M", "512"), ("1M", "512"), ("2M", "4096"))):
+        self.kinds = enumerate(kinds)
+        super().__init__(test, pathlib.Path("/"), test.dir, len(kinds))
 
     def attach(self, _):
         n, (size, sector) = next(self.kinds)

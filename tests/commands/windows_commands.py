@@ -87,7 +87,7 @@ BACKUPS = [
     Row("backup run job"),
     Row("backup delete --force job disk@{found}", before="find_oldest"),
     Row("backup remove job"),
-    Row("storage replace --force --plan {found} {dir}/disk.img={dir}/moved.img", {"meanwhile": Disk.FAILS}, before="find_plan"),
+    Row("storage replace --force --plan {found} {dir}/disk.img={dir}/moved.img", REOPENS, before="find_plan"),
 ]
 GATEWAYS = [
     *rows("cluster status; cluster export; cluster move --force disk gw2; cluster move --force first gw2; cluster maintenance on; "

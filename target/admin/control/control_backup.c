@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Commands for backups. All but "backup list" start a job, which "snapshot job" polls. */
 #include "target/backup/backup.h"
+#include "target/backup/live_move.h"
 #include "target/config/config_text.h"
 #include "target/admin/control/control_rq.h"
 #include "target/runtime/log/log.h"
@@ -102,4 +103,35 @@ json_t *control_lun_moved(struct control_request *rq)
 
 	return backup_adopt_copy(rq->lu->snapshots, &move, &e) ? control_snapshot_error(&e)
 							       : control_answer(json_object());
+}
+
+json_t *control_lun_mirror(struct control_request *rq)
+{
+	const struct store_place to = { .path = control_text(rq, "path"),
+					.offset = (uint64_t)control_number(rq, "data_offset"),
+					.raw = true };
+	struct snapshot_error e;
+	uint64_t job;
+
+	if (*to.path != '/')
+		return control_error("bad_request", NULL,
+				     "found the path \"%.100s\" (expected an absolute one)",
+				     to.path);
+	if (control_flag(rq, "find") ? live_move_find(rq->lu, to.path, &job, &e)
+				     : live_move_start(rq->lu, to, &job, &e))
+		return control_snapshot_error(&e);
+	log_info("event=admin cmd=\"lun mirror\" lun=%s path=%s uid=%d pid=%d", rq->lu->id.name,
+		 LOG_Q(to.path), (int)rq->who->uid, (int)rq->who->pid);
+	return control_answer(
+		json_pack("{s:I, s:s}", "job", (json_int_t)job, "stage", "preparing"));
+}
+
+json_t *control_lun_mirrored(struct control_request *rq)
+{
+	struct snapshot_error e;
+
+	if (live_move_offer(rq->lu, control_text(rq, "path"), control_text(rq, "snapshots_dir"),
+			    &e))
+		return control_snapshot_error(&e);
+	return control_answer(json_object());
 }

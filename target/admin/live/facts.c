@@ -13,6 +13,7 @@
 #include "target/admin/live/probe.h"
 #include "target/runtime/base/alloc.h"
 #include "target/runtime/loop/rcall.h"
+#include "target/serve/manage/mirror.h"
 #include "target/serve/manage/open.h"
 #include "target/serve/net/conn.h"
 #include "target/serve/snapshot/snapshot.h"
@@ -160,6 +161,8 @@ static unsigned lun_next(struct impact_lun *f, const struct config *next,
 		      (config_backing_id(was) != config_backing_id(l) ||
 		       (!was->online && l->online && config_has_mark(l)));
 	if (f->unmarked || (was && trouble_of(lu->be) & 1U << TROUBLE_MOVED))
+		questions |= PROBE_MARK;
+	if (was && config_backing_id(was) != config_backing_id(l) && mirror_is_offered(lu))
 		questions |= PROBE_MARK;
 	if (was && !was->online && was->size != l->size)
 		questions |= PROBE_FILE;

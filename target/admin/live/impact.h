@@ -20,7 +20,10 @@
 struct impact_lun {
 	uint8_t uuid[16]; /* all zeroes: it has none yet */
 	uint64_t size;	  /* bytes that its backend has; 0: unknown */
-	/* Of the next configuration: its path leads to the very file that the LUN has served. */
+	/*
+	 * Of the next configuration: its path leads to the very file that the LUN has served, or to
+	 * the copy that its mirror offers.
+	 */
 	bool moved;
 	/* Of the same: its file or device lacks the mark of this LUN, so it may have other data. */
 	bool unmarked;

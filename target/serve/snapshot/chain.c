@@ -433,12 +433,28 @@ static void temporary_put_later(struct temporary *t)
 		temporary_put(t);
 }
 
+static void fingerprint_at_close(const struct snapshot_set *s, char out[SNAPSHOT_FINGERPRINT_MAX])
+{
+	struct config_lun moved = *s->l;
+	struct stat st;
+
+	if (chain_of(s)->follows_copy) {
+		moved.path = chain_of(s)->copy_path;
+		if (moved.path && !stat(moved.path, &st))
+			fingerprint(&moved, &st, out);
+		return;
+	}
+	if (store_stat(s, &st) && S_ISREG(st.st_mode))
+		wait_for_mark(s);
+	if (store_stat(s, &st))
+		fingerprint(s->l, &st, out);
+}
+
 static void store_at_close(struct snapshot_set *s, bool flushed)
 {
 	struct chain *c = chain_of(s);
 	struct snapshot_error e;
 	struct record r;
-	struct stat st;
 
 	if (c->id)
 		check_flushes(s);
@@ -449,10 +465,7 @@ static void store_at_close(struct snapshot_set *s, bool flushed)
 		if (c->held)
 			change_map_merge(c->live, c->held);
 		r.size = c->live->size;
-		if (store_stat(s, &st) && S_ISREG(st.st_mode))
-			wait_for_mark(s);
-		if (store_stat(s, &st))
-			fingerprint(s->l, &st, r.text);
+		fingerprint_at_close(s, r.text);
 	}
 	if ((c->id || c->began != BREAK_CRASH) && store(s, &r, c->id ? c->live : NULL, &e))
 		log_warn("event=snapshot_chain_broken lun=%s msg=%s", s->l->name, LOG_Q(e.text));

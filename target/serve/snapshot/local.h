@@ -5,6 +5,7 @@
  *	record.c	the stored form of a snapshot and its changed blocks
  *	catalog.c	the directory of a LU's snapshots, and its recovery after a crash
  *	chain.c		the blocks changed since the newest snapshot, also across a restart
+ *	follow.c	takes the chain to a copy of the disk (follow.h)
  *	local.c		open, close, list and delete
  *	local_create.c	the steps of creating, by a capture or by the administrator's command
  *	local_read.c	readers
@@ -112,6 +113,12 @@ int catalog_begin(struct snapshot_set *s, const struct entry *n, bool dry_run,
 int catalog_commit(struct catalog *c, const struct entry *n, struct snapshot_error *e);
 /* Takes a snapshot whose data is gone from the list. Its map stays for catalog_tidy(). */
 int catalog_forget(struct catalog *c, struct entry *n, struct snapshot_error *e);
+/*
+ * Writes the backups' bookmarks, and the maps since, to the directory that the LUN has with the
+ * section `next` and that data_dir, unless this is the present one.
+ */
+int catalog_copy_bookmarks(struct snapshot_set *s, const struct config_lun *next,
+			   const char *data_dir, struct snapshot_error *e);
 /* Drops old bookmarks, and folds the maps of deleted snapshots into their successors. */
 void catalog_tidy(struct catalog *c, uint64_t open_temporary);
 /*
@@ -148,6 +155,8 @@ struct chain {
 	uint64_t failed_flushes;  /* of the LU, when it was checked last */
 	struct timespec modified; /* of a read-only file, when it was checked last */
 	bool creating;		  /* between chain_prepare() and chain_settle() */
+	char *copy_path;	  /* follow.h; or NULL */
+	atomic_bool follows_copy; /* the close stores the chain for that file or device */
 };
 
 /* Resumes the chain that the last close has stored, and makes the stored one void. */

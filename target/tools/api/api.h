@@ -17,6 +17,7 @@ enum {
 	API_TEXT_MAX = 255,   /* bytes of a segment, or of a name or string in a request */
 	API_VALUES_MAX = 64,  /* values in the query and the body together */
 	API_TOKEN_NAME_MAX = 63,
+	API_OTHER_DIRECTORIES_MAX = 3,
 };
 
 enum api_method { API_GET, API_POST, API_PUT, API_PATCH, API_DELETE, API_METHODS };
@@ -27,6 +28,8 @@ struct api_token {
 	char name[API_TOKEN_NAME_MAX + 1];
 	char target[API_TEXT_MAX + 1]; /* its full name; it may have been removed since */
 	char directory[PATH_MAX];      /* absolute, without symbolic links or a final slash */
+	/* To which some of its disks were moved. Those that are not in use are "". */
+	char other_directories[API_OTHER_DIRECTORIES_MAX][PATH_MAX];
 	char pool[API_TEXT_MAX + 1];
 	char ceph_conf[PATH_MAX], user[API_TEXT_MAX + 1]; /* for the pool; "": a LUN's default */
 	uint64_t quota; /* bytes, for the sum of the sizes of its disks; 0: no limit */

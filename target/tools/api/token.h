@@ -11,6 +11,7 @@
  *	sha256		of the token's text, 64 hexadecimal digits
  *	target		the full name
  *	directory, pool	one is a string, the other null
+ *	other_directories  optional: more that have its disks. Version 0.8.0 ignores them
  *	ceph_conf, user	for the pool, or null
  *	quota		bytes, or null
  *	role		"read" or "provision"
@@ -34,6 +35,9 @@ bool api_token_parse_role(const char *word, enum api_role *role);
 json_t *api_token_create(const struct api_daemon *d, const struct api_token *t,
 			 char text[API_TOKEN_TEXT_MAX + 1], struct txn_error *e);
 bool api_token_revoke(const struct api_daemon *d, const char *name, struct txn_error *e);
+/* For a single server. dirs: "directory", and then the others. A revoked token stays so. */
+bool api_token_set_directories(const char *state_dir, const char *name, const json_t *dirs,
+			       struct txn_error *e);
 /*
  * Returns a new array, sorted by name. An item has "name", "usable", and the stored members except
  * "version" and "sha256". A token whose file is damaged or too new has only the first two.
@@ -47,6 +51,8 @@ json_t *api_token_list(const struct api_daemon *d, struct txn_error *e);
 bool api_token_verify(const struct api_daemon *d, const char *text, struct api_token *t,
 		      struct txn_error *e);
 
+/* Its directories, with "directory" as number 0. NULL: there are no more. */
+const char *api_token_directory(const struct api_token *k, unsigned index);
 /*
  * lun: an entry of the daemon's brief "lun list". Returns the name of its file or image, borrowed
  * from it; or NULL if it is not one of the token's disks.

@@ -15,7 +15,8 @@
  *    that key. Other arguments lead to a new plan.
  * 3. The LUNs to restore get their new paths, and then their data. Until then they count as lost.
  * 4. A LUN to move keeps its path until the copy is complete (replace_move.c). Until then,
- *    `lun online` cancels its move.
+ *    `lun online` cancels its move. A healthy disk that is served skips step 2: the daemon copies
+ *    it while hosts use it (replace_live.c). A repeat continues with it while that job runs.
  * 5. The new storage gets a new tie (state/tie.h), so that the old one is refused if it returns.
  *
  * The stored plan has format 1 of recover.h. It also has "cloning", and the members that
@@ -26,6 +27,7 @@
  *	inode		of the file that is copied; 0 for a device
  *	modified	that file's mtime in nanoseconds when the copy began
  *	checksum	of the start of the copy, if that is a device (replace_move.c); 0: none
+ *	copy_inode	with "stays_online": of the complete file, before it gets its name
  *	filled		the copy is durable, and so is the older data in its unreadable ranges
  *
  * With a LUN's "data_offset", its new device gets a label. Version 0.8.0 ignores that member, so

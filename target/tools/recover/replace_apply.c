@@ -30,27 +30,30 @@ static bool store_plan(struct replacement *p)
 	return recover_io(p->r, replace_store(p, NULL), "write", PATH_IN(p->r->work, RECOVER_PLAN));
 }
 
+static bool prepare_offline(struct replacement *p, struct replace_disk *d, struct txn_error *e)
+{
+	struct txn_options watch = *p->r->daemon;
+
+	watch.watch_writers = d->moves;
+	/* A host that repeats its write to a dead disk disproves --hosts-restarted. */
+	if ((d->readable || p->r->hosts_restarted) && !txn_await_unused(&watch, d->name, e))
+		return false;
+	if (d->moves)
+		replace_open_source(p, d, true);
+	return !d->unopened ||
+	       txn_fail_advice(e, TXN_CONFLICT, "nothing was changed",
+			       "cannot open the disk of %s: %s", d->name, strerror(-d->unopened));
+}
+
 static bool install_plan(struct replacement *p)
 {
 	struct recover *r = p->r;
 
 	assert(!json_array_size(json_object_get(r->plan, "obstacles")));
-	for (struct replace_disk *d = p->disks; d < p->disks + p->n; d++) {
-		struct txn_options watch = *r->daemon;
-
-		watch.watch_writers = d->moves;
-		/* A host that repeats its write to a dead disk disproves --hosts-restarted. */
-		if ((d->readable || r->hosts_restarted) &&
-		    !txn_await_unused(&watch, d->name, &r->error))
+	for (struct replace_disk *d = p->disks; d < p->disks + p->n; d++)
+		if (!d->live && !prepare_offline(p, d, &r->error))
 			return false;
-		if (d->moves)
-			replace_open_source(p, d, true);
-		if (d->unopened)
-			return txn_fail_advice(&r->error, TXN_CONFLICT, "nothing was changed",
-					       "cannot open the disk of %s: %s", d->name,
-					       strerror(-d->unopened));
-	}
-	if (store_plan(p) && replace_take_offline(p))
+	if (store_plan(p) && replace_take_offline(p, NULL, &r->error))
 		r->stage = RECOVER_INSTALLED;
 	return !r->error.kind;
 }
@@ -60,20 +63,64 @@ static bool is_waiting(const struct replacement *p, const struct replace_disk *d
 	return replace_waiting_lun(p->r->cfg, p->r->plan, d->item);
 }
 
+static bool reread_config(struct recover *r, struct txn_error *e)
+{
+	recover_read_config(r, r->daemon);
+	return txn_error_move(e, &r->error);
+}
+
+static bool check_moved(struct recover *r, const struct replace_disk *d, struct txn_error *e)
+{
+	return reread_config(r, e) && recover_serve_lun(r, r->daemon, d->item, e);
+}
+
 static bool finish_move(struct replacement *p, struct replace_disk *d, struct txn_error *e)
 {
-	struct recover *r = p->r;
-
-	if (!replace_finish_move(p, d, e))
-		return false;
-	recover_read_config(r, r->daemon);
-	return txn_error_move(e, &r->error) && recover_serve_lun(r, r->daemon, d->item, e);
+	return replace_finish_move(p, d, e) && check_moved(p->r, d, e);
 }
 
 /* A question must not hold up the other copies. That for the witness comes at the start. */
 static bool asks_later(const struct replacement *p, const struct replace_disk *d)
 {
 	return d->unreadable.n && !d->filled && !d->witness && !p->dialog->loss_accepted;
+}
+
+static bool move_offline(struct replacement *p, struct replace_disk *d, struct txn_error *e)
+{
+	return replace_copy(p, d, e) && !asks_later(p, d) && finish_move(p, d, e);
+}
+
+/* Only the offline copy gets past errors. e has the first of those. */
+static bool fall_back(struct replacement *p, struct replace_disk *d, struct txn_error *e)
+{
+	struct txn_error refusal = { TXN_OK };
+
+	if (!prepare_offline(p, d, &refusal)) {
+		txn_advise(e, "take the disk out of use and offline, and repeat this command (%s)",
+			   refusal.message);
+		txn_error_free(&refusal);
+		return false;
+	}
+	p->dialog->warn(p->r->daemon->arg, e->message);
+	txn_error_free(e);
+	d->live = d->filled = false;
+	d->copied = 0;
+	json_put_bool(d->item, "stays_online", false);
+	recover_io(p->r, replace_store(p, d), "write", PATH_IN(p->r->work, RECOVER_PLAN));
+	return txn_error_move(e, &p->r->error) && replace_take_offline(p, d, e) &&
+	       reread_config(p->r, e) && move_offline(p, d, e);
+}
+
+static bool move_live(struct replacement *p, struct replace_disk *d, struct txn_error *e)
+{
+	bool unreadable;
+
+	if (p->stopped)
+		return txn_fail(e, TXN_FAILED, "its move has not begun");
+	if (replace_move_live(p, d, &unreadable, e))
+		return check_moved(p->r, d, e);
+	p->stopped = !unreadable;
+	return unreadable && fall_back(p, d, e);
 }
 
 /* Returns whether the disk has got its new storage just now. */
@@ -86,7 +133,7 @@ static bool replace_disk(struct replacement *p, struct replace_disk *d, struct t
 	if (!l)
 		return false;
 	if (d->moves && waiting)
-		return replace_copy(p, d, e) && !asks_later(p, d) && finish_move(p, d, e);
+		return d->live ? move_live(p, d, e) : move_offline(p, d, e);
 	if (d->moves && (!d->filled || strcmp(l->path ?: "", d->path) != 0))
 		return txn_fail_advice(e, TXN_CONFLICT, "make a new plan for it",
 				       "its move was cancelled");
@@ -129,11 +176,14 @@ static void apply_plan(struct replacement *p)
 	if (r->stage != RECOVER_INSTALLED && !install_plan(p))
 		return;
 	json_put_bool(r->plan, "installed", true);
-	if (!store_plan(p) || !replace_prepare_places(p) || !recover_read_config(r, r->daemon))
+	if (!store_plan(p) || !replace_update_tokens(r, false) || !replace_prepare_places(p) ||
+	    !recover_read_config(r, r->daemon))
 		return;
 	failures = json_array();
 	replace_disks(p, failures);
 	store_plan(p); /* with the states, which a repeat reports again */
+	if (r->cfg && !json_array_size(failures))
+		replace_update_tokens(r, true);
 	recover_end_serving(r, r->daemon, failures);
 	json_decref(failures);
 }

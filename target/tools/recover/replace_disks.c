@@ -233,8 +233,8 @@ static void plan_disk(struct recover *r, json_t *lun)
 }
 
 /*
- * The directory of the new files, if all of the plan's disks in data_dir leave its file system, and
- * one becomes a file. Returns a new string, or NULL.
+ * If the plan has disks in data_dir, and all leave its file system: the directory of the first new
+ * file as a new string, or JSON's null if all go to devices. Otherwise NULL.
  */
 static json_t *directory_of_departed(const struct recover *r)
 {
@@ -255,8 +255,8 @@ static json_t *directory_of_departed(const struct recover *r)
 		stays |= !recover_gets_data(lun) || json_equal(mount, old_mount) ||
 			 is_below(json_get_text(lun, "path"), c->data_dir);
 		parent = path_dir(json_get_text(lun, "path"));
-		if (mount && !dir)
-			dir = json_text(parent);
+		if (!json_is_string(dir))
+			dir = mount ? json_text(parent) : json_null();
 		free(parent);
 	}
 	json_decref(old_mount);
@@ -266,7 +266,7 @@ static json_t *directory_of_departed(const struct recover *r)
 	return NULL;
 }
 
-/* A new string, or NULL if nothing suggests another data_dir. */
+/* A mapped data_dir as a new string; or as directory_of_departed(). */
 static json_t *next_data_dir(struct recover *r)
 {
 	json_t *mapped = recover_map(r, r->old->data_dir);
@@ -293,7 +293,14 @@ static void plan_data_dir(struct recover *r)
 			moves &= !is_below(l->path, c->data_dir);
 			devices |= is_below(l->path, "/dev") && !l->snapshots.dir;
 		}
-	if (moves) {
+	if (moves && json_is_null(dir)) {
+		recover_note(
+			r,
+			"data_dir stays %s, where restores, opened backups and the snapshots of "
+			"devices go. Before you remove its drive, change data_dir" USAGE
+			", or add %s=DIRECTORY",
+			c->data_dir, c->data_dir);
+	} else if (moves) {
 		json_object_set(r->plan, "data_dir", dir);
 		recover_note(
 			r, "data_dir becomes %s%s", json_string_value(dir),

@@ -31,14 +31,25 @@ static bool edit_move_begins(struct txn *t, const struct replace_disk *d)
 	return set_key(t, d->name, "data_offset", "0");
 }
 
+static bool edit_uuid(struct txn *t, const struct replace_disk *d)
+{
+	return set_key(t, d->name, "uuid", json_get_text(d->item, "uuid"));
+}
+
+static bool edit_disk_offline(struct txn *t, void *disk)
+{
+	const struct replace_disk *d = disk;
+
+	return edit_uuid(t, d) && edit_move_begins(t, d) && txn_fill_mark(t, d->name, d->cloning);
+}
+
 static bool edit_offline(struct txn *t, void *replacement)
 {
 	const struct replacement *p = replacement;
 
-	for (const struct replace_disk *d = p->disks; d < p->disks + p->n; d++)
-		if (set_key(t, d->name, "uuid", json_get_text(d->item, "uuid")) &&
-		    edit_move_begins(t, d))
-			txn_fill_mark(t, d->name, d->cloning);
+	for (struct replace_disk *d = p->disks; d < p->disks + p->n; d++)
+		if (!d->live)
+			edit_disk_offline(t, d);
 	return !t->error.kind;
 }
 
@@ -67,7 +78,7 @@ static void edit_path(struct txn *t, const struct replace_disk *d, const struct 
 {
 	struct txn_lun lun;
 
-	assert(l->cloning && !strcmp(l->cloning, d->cloning));
+	assert(d->live || (l->cloning && !strcmp(l->cloning, d->cloning)));
 	if (strcmp(l->path ?: "", d->path) != 0)
 		set_key(t, d->name, "path", d->path);
 	if (!d->mount)
@@ -80,8 +91,12 @@ static void edit_path(struct txn *t, const struct replace_disk *d, const struct 
 
 bool replace_try_edits(struct txn *t, const struct replacement *p)
 {
-	struct config *c = edit_offline(t, (void *)p) ? txn_parse(t) : NULL;
+	struct config *c;
 
+	/* The disks that stay online too, because the new places have no data yet. */
+	for (struct replace_disk *d = p->disks; d < p->disks + p->n; d++)
+		edit_disk_offline(t, d);
+	c = t->error.kind ? NULL : txn_parse(t);
 	edit_data_dir(t, c, p->data_dir);
 	for (const struct replace_disk *d = p->disks; c && d < p->disks + p->n; d++)
 		edit_path(t, d, replace_waiting_lun(c, p->r->plan, d->item));
@@ -104,9 +119,10 @@ static bool commit_edit(const struct recover *r, bool (*edit)(struct txn *t, voi
 	return !e->kind;
 }
 
-bool replace_take_offline(struct replacement *p)
+bool replace_take_offline(struct replacement *p, const struct replace_disk *d, struct txn_error *e)
 {
-	return commit_edit(p->r, edit_offline, p, &p->r->error);
+	return d ? commit_edit(p->r, edit_disk_offline, (void *)d, e)
+		 : commit_edit(p->r, edit_offline, p, e);
 }
 
 /* ---- the new places -------------------------------------------------------------------------- */
@@ -208,4 +224,29 @@ bool replace_switch(struct replacement *p, const struct replace_disk *d, bool on
 	assert(d->moves && d->filled);
 	return commit_edit(p->r, edit_switch, &(struct switching){ p, d, online }, e) &&
 	       txn_error_move(e, &p->r->error);
+}
+
+bool replace_edit_switch(struct txn *t, const struct replacement *p, const struct replace_disk *d)
+{
+	struct config *c = txn_parse(t);
+	const struct config_lun *l = replace_waiting_lun(c, p->r->plan, d->item);
+
+	assert(d->live);
+	if (!l)
+		txn_fail(&t->error, TXN_CONFLICT, "its move was cancelled");
+	else if (edit_uuid(t, d))
+		edit_path(t, d, l);
+	config_free(c);
+	if (!t->error.kind && !d->mount && !recover_change_owners(p->r))
+		txn_error_move(&t->error, &p->r->error);
+	return !t->error.kind;
+}
+
+bool replace_leave_snapshots(const struct replacement *p, const struct replace_disk *d,
+			     struct txn_error *e)
+{
+	struct config_lun l = { .path = (char *)d->old_path };
+
+	memcpy(l.uuid, d->uuid, sizeof(l.uuid));
+	return leave_snapshots(p, d, &l, e);
 }

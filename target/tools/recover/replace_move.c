@@ -50,8 +50,12 @@ struct move {
 	bool store_failed; /* the error of the copy is one of the stored plan */
 };
 
-static const char cancel_advice[] = "repeat this command to continue. 'holdfast lun online' "
-				    "cancels the move, and serves the old storage again";
+static const char *advice_for(const struct replace_disk *d)
+{
+	return d->live ? "the disk stays on its old storage"
+		       : "repeat this command to continue. 'holdfast lun online' cancels the move, "
+			 "and serves the old storage again";
+}
 
 /* ---- the source ------------------------------------------------------------------------------ */
 
@@ -96,13 +100,13 @@ static bool await_closed(const struct replacement *p, struct replace_disk *d, st
 {
 	return recover_read_state(p->r->daemon, d->item, e) &&
 	       (member_is(d->item, "state", "offline") ||
-		txn_fail_advice(e, TXN_BACKEND, cancel_advice,
+		txn_fail_advice(e, TXN_BACKEND, advice_for(d),
 				"its old storage has not ended all I/O, and is not closed yet"));
 }
 
 /* ---- the new storage ------------------------------------------------------------------------- */
 
-static void copy_path(const struct replace_disk *d, char path[PATH_MAX])
+void replace_copy_path(const struct replace_disk *d, char path[PATH_MAX])
 {
 	(void)snprintf(path, PATH_MAX, d->mount ? "%s" CONFIG_MOVING_SUFFIX "%.8s" : "%s", d->path,
 		       json_get_text(d->item, "uuid"));
@@ -172,13 +176,13 @@ static int open_file(struct move *m)
 }
 
 /* When the device is closed, udev would activate the hosts' volumes on it. */
-static void protect_device(const struct move *m, struct txn_error *e)
+static void protect_device(const struct recover *r, const struct replace_disk *d,
+			   struct txn_error *e)
 {
-	const struct recover *r = m->p->r;
-	struct config_lun l = *config_lun_named(r->cfg, m->d->name);
+	struct config_lun l = *config_lun_named(r->cfg, d->name);
 
-	l.path = (char *)m->path;
-	l.data_offset = m->d->data_offset;
+	l.path = (char *)d->path;
+	l.data_offset = d->data_offset;
 	protect_before_restore(r->config, r->cfg, &l, e);
 }
 
@@ -236,10 +240,10 @@ static bool move_open(struct move *m, struct txn_error *e)
 	assert(d->moves && !d->filled);
 	assert(replace_waiting_lun(m->p->r->cfg, m->p->r->plan, d->item));
 	m->to.fd = m->claim = -1;
-	copy_path(d, m->path);
+	replace_copy_path(d, m->path);
 	recover_find_user(m->p->r);
 	if (!d->mount && recover_check_store(m->p->r, d->item, d->path, e))
-		protect_device(m, e);
+		protect_device(m->p->r, m->d, e);
 	if (e->kind)
 		return false;
 	err = d->mount ? open_file(m) : open_device(m);
@@ -251,7 +255,7 @@ static bool move_open(struct move *m, struct txn_error *e)
 			e, TXN_CONFLICT,
 			"cancel the move with 'holdfast lun online', and start it again",
 			"%s was overwritten while the move was interrupted", m->path);
-	return !err || txn_fail_advice(e, TXN_FILE, cancel_advice, "cannot open %s: %s", m->path,
+	return !err || txn_fail_advice(e, TXN_FILE, advice_for(d), "cannot open %s: %s", m->path,
 				       store_error_text(err));
 }
 
@@ -259,7 +263,8 @@ static bool move_close(struct move *m, struct txn_error *e)
 {
 	if (m->claim >= 0) {
 		close(m->claim);
-		protect_device(m, e); /* another command may have removed the rule meanwhile */
+		protect_device(m->p->r, m->d,
+			       e); /* another command may have removed the rule meanwhile */
 	}
 	if (m->to.fd >= 0)
 		close(m->to.fd);
@@ -385,7 +390,7 @@ static bool report_copy(const struct move *m, int err, struct txn_error *e)
 	if (!err)
 		return true;
 	if (err == -ECANCELED)
-		return txn_fail_advice(e, TXN_TIMEOUT, cancel_advice, "interrupted");
+		return txn_fail_advice(e, TXN_TIMEOUT, advice_for(d), "interrupted");
 	if (err == -E2BIG) {
 		txn_fail(e, TXN_REFUSED, "it has more than %d unreadable ranges",
 			 RESCUE_RANGES_MAX);
@@ -395,10 +400,10 @@ static bool report_copy(const struct move *m, int err, struct txn_error *e)
 				  d->name);
 	}
 	if (err == d->source.broken)
-		return txn_fail_advice(e, TXN_BACKEND, cancel_advice, "cannot read %s: %s",
+		return txn_fail_advice(e, TXN_BACKEND, advice_for(d), "cannot read %s: %s",
 				       d->old_path,
 				       err == -ETIMEDOUT ? "it does not respond" : strerror(-err));
-	return txn_fail_advice(e, TXN_FILE, cancel_advice, "cannot write %s: %s",
+	return txn_fail_advice(e, TXN_FILE, advice_for(d), "cannot write %s: %s",
 			       m->store_failed ? PATH_IN(m->p->r->work, RECOVER_PLAN) : m->path,
 			       strerror(-err));
 }
@@ -595,7 +600,7 @@ static bool fill_ranges(struct replacement *p, struct replace_disk *d, struct tx
 	for (unsigned i = 0; i < d->unreadable.n; i++)
 		rescue_ranges_add(&wanted, d->unreadable.v[i].off, d->unreadable.v[i].len);
 	if (move_open(&m, e) && d->copied != d->size)
-		txn_fail_advice(e, TXN_CONFLICT, cancel_advice, "%s was removed", m.path);
+		txn_fail_advice(e, TXN_CONFLICT, advice_for(d), "%s was removed", m.path);
 	if (!e->kind)
 		report_copy(&m,
 			    fill_from_snapshots(&m, &wanted, report)
@@ -658,12 +663,31 @@ static bool name_copy(const struct replace_disk *d, struct txn_error *e)
 	const uid_t self = file_owner_if_denied(dir);
 	int err;
 
-	copy_path(d, path);
+	replace_copy_path(d, path);
 	err = rename_copy(path, d->path) ?: state_sync_dir(d->path);
 	file_owner_leave(self);
 	free(dir);
-	return !err || txn_fail_advice(e, TXN_FILE, cancel_advice, "cannot rename %s to %s: %s",
+	return !err || txn_fail_advice(e, TXN_FILE, advice_for(d), "cannot rename %s to %s: %s",
 				       path, d->path, strerror(-err));
+}
+
+bool replace_prepare_copy(struct replacement *p, struct replace_disk *d, struct txn_error *e)
+{
+	struct move m = { p, d };
+
+	start_over(d);
+	if (d->mount && !recover_check_store(p->r, d->item, d->path, e))
+		return false;
+	move_open(&m, e);
+	return move_close(&m, e) && give_device(p, d, e);
+}
+
+bool replace_finish_copy(struct replacement *p, const struct replace_disk *d, struct txn_error *e)
+{
+	if (d->mount)
+		return name_copy(d, e);
+	protect_device(p->r, d, e); /* another command may have removed the rule meanwhile */
+	return !e->kind;
 }
 
 bool replace_finish_move(struct replacement *p, struct replace_disk *d, struct txn_error *e)

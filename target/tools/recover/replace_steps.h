@@ -70,6 +70,13 @@ bool replace_plan_disks(struct recover *r);
 /* The mount point above a path, which need not exist. Returns a new string. */
 json_t *replace_mount_of(const char *path);
 
+/* ---- replace_tokens.c: the API tokens of the disks ------------------------------------------- */
+
+/* When r->cfg has the new paths. */
+bool replace_plan_tokens(struct recover *r);
+/* Before the first disk gets its new path, and when the last one has it. */
+bool replace_update_tokens(struct recover *r, bool finished);
+
 /* ---- replace_stored.c: the plan that is applied ---------------------------------------------- */
 
 /* A disk that gets new storage. The texts belong to `item`. */
@@ -88,6 +95,7 @@ struct replace_disk {
 	uint8_t uuid[16];
 	uint64_t size, inode;
 	const json_t *snapshots;
+	bool live; /* it stays online */
 	bool has_backup, online, was_online, flush_failed;
 	/* Its progress, which replace_store() saves. */
 	uint64_t copied, modified, checksum;
@@ -104,6 +112,7 @@ struct replacement {
 	const char *data_dir; /* its new value; or NULL */
 	struct replace_disk *disks;
 	unsigned n;
+	bool stopped; /* the move of a disk that stays online has failed, or was cancelled */
 };
 
 /* Reads p->r->plan, which has "cloning", and refuses a damaged one. replace_free() is due. */
@@ -123,12 +132,25 @@ bool replace_ranges_parse(const json_t *array, uint64_t size, struct rescue_rang
 
 /* Makes the edits of all steps in t, which is not to be committed. */
 bool replace_try_edits(struct txn *t, const struct replacement *p);
-/* Steps 2 and 3. */
-bool replace_take_offline(struct replacement *p);
+/* Steps 2 and 3. d NULL: all disks but those that stay online. */
+bool replace_take_offline(struct replacement *p, const struct replace_disk *d, struct txn_error *e);
 bool replace_prepare_places(struct replacement *p);
 /* The end of step 4. */
 bool replace_switch(struct replacement *p, const struct replace_disk *d, bool online,
 		    struct txn_error *e);
+
+/* Its two parts for a disk that stays online. */
+bool replace_edit_switch(struct txn *t, const struct replacement *p, const struct replace_disk *d);
+bool replace_leave_snapshots(const struct replacement *p, const struct replace_disk *d,
+			     struct txn_error *e);
+
+/* ---- replace_live.c: step 4 for a disk that stays online ------------------------------------- */
+
+/* *unreadable: it has failed because of the old storage, and nothing is left of the attempt. */
+bool replace_move_live(struct replacement *p, struct replace_disk *d, bool *unreadable,
+		       struct txn_error *e);
+/* Whether the daemon has the job of such a move for this item of a plan. */
+bool replace_is_copying(struct recover *r, const json_t *lun);
 
 /* ---- replace_move.c: step 4 ------------------------------------------------------------------ */
 
@@ -137,6 +159,11 @@ bool replace_switch(struct replacement *p, const struct replace_disk *d, bool on
  * an unmounted file system, so this precedes step 2.
  */
 void replace_open_source(struct replacement *p, struct replace_disk *d, bool served);
+/* Where the copy is until it is complete. */
+void replace_copy_path(const struct replace_disk *d, char path[PATH_MAX]);
+/* For a copy that the daemon makes: before it begins, and when it is complete. */
+bool replace_prepare_copy(struct replacement *p, struct replace_disk *d, struct txn_error *e);
+bool replace_finish_copy(struct replacement *p, const struct replace_disk *d, struct txn_error *e);
 /* Copies what can be read. d->unreadable has the rest. */
 bool replace_copy(struct replacement *p, struct replace_disk *d, struct txn_error *e);
 /* Fills the unreadable ranges, if the administrator accepts that, and gives the LUN the copy. */

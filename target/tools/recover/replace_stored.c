@@ -52,6 +52,8 @@ const struct config_lun *replace_waiting_lun(const struct config *c, const json_
 	const struct config_lun *l = c ? config_lun_named(c, json_get_text(lun, "name")) : NULL;
 	char cloning[REPLACE_CLONING_SIZE];
 
+	if (l && !l->cloning && member_is_true(lun, "stays_online"))
+		return l->online && member_is(lun, "old_path", l->path ?: "") ? l : NULL;
 	cloning_of(plan, lun, cloning);
 	return l && l->cloning && !strcmp(l->cloning, cloning) ? l : NULL;
 }
@@ -67,6 +69,7 @@ static bool decode_move(const json_t *lun, struct replace_disk *d)
 	d->inode = json_get_int(lun, "inode");
 	d->snapshots = json_object_get(lun, "snapshots");
 	d->has_backup = json_object_get(lun, "version");
+	d->live = member_is_true(lun, "stays_online");
 	d->online = member_is_true(lun, "online");
 	d->was_online = member_is_true(lun, "was_online");
 	d->flush_failed = member_is_true(lun, "flush_failed");

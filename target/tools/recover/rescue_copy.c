@@ -62,31 +62,9 @@ uint64_t rescue_ranges_bytes(const struct rescue_ranges *list)
 
 /* ---- writing --------------------------------------------------------------------------------- */
 
-/* Zeroes that are there already would take new space of a thin volume. */
-static int write_missing_zeroes(const struct store *to, uint64_t off, uint64_t end)
-{
-	static uint8_t old[THIN_BLOCK];
-	int err = 0;
-
-	for (uint64_t n; !err && off < end; off += n) {
-		n = min_u64(end - off, THIN_BLOCK);
-		if (store_read(to, old, n, off) != (ssize_t)n || memcmp(old, zeroes, n) != 0)
-			err = store_write(to, zeroes, n, off);
-	}
-	return err;
-}
-
 static int put_zeroes(const struct rescue_copy *c, uint64_t off, uint64_t len)
 {
-	const int mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
-	const int err =
-		c->to->device ? file_thin_zero(c->to->fd, c->to->offset + off, len) : -EOPNOTSUPP;
-
-	if (err != -EOPNOTSUPP)
-		return err;
-	if (c->blank || !store_fallocate(c->to, mode, off, len))
-		return 0;
-	return write_missing_zeroes(c->to, off, off + len);
+	return c->blank ? 0 : file_zero_store(c->to, off, len, false);
 }
 
 int rescue_zero(const struct rescue_copy *c, uint64_t off, uint64_t end)

@@ -8,7 +8,11 @@
 
 #include "target/tools/txn/txn.h"
 
-enum txn_job_until { TXN_UNTIL_INSTANT, TXN_UNTIL_DONE };
+enum txn_job_until {
+	TXN_UNTIL_INSTANT,
+	TXN_UNTIL_CAUGHT_UP, /* it has done all its bytes, but may go on */
+	TXN_UNTIL_DONE,
+};
 
 /*
  * Takes over rq; NULL means that an argument was not UTF-8. *job gets the members of all answers as

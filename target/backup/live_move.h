@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The daemon's steps in the move of a disk that stays online (tools/recover/replace_live.c). The
+ * job copies the disk (serve/manage/mirror.h), and then keeps the copy current until a reload has
+ * closed the LU. A job that fails or is cancelled removes its partial file.
+ *
+ * The caller keeps lu alive. Errors are as in serve/snapshot/snapshot.h.
+ */
+#ifndef TARGET_BACKUP_LIVE_MOVE_H
+#define TARGET_BACKUP_LIVE_MOVE_H
+
+#include "backends/store.h"
+#include "target/serve/snapshot/snapshot.h"
+
+/* These two do not block. `to` is overwritten. */
+int live_move_start(struct lu *lu, struct store_place to, uint64_t *job, struct snapshot_error *e);
+int live_move_find(struct lu *lu, const char *path, uint64_t *job, struct snapshot_error *e);
+/* Lets a reload give the LUN the complete copy, which is at `path` by now. May block. */
+int live_move_offer(struct lu *lu, const char *path, const char *snapshots_dir,
+		    struct snapshot_error *e);
+
+#endif

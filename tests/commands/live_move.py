@@ -1,0 +1,513 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`holdfast storage replace` for disks that stay online. Hosts write all the time, get no error, and lose no write."""
+import contextlib
+import os
+import pathlib
+import random
+import signal
+import struct
+import threading
+import time
+from unittest import mock
+
+import nexus
+from backup_fixture import M, run
+from command import HANG_S, IQN, ISCSI_PORT, TARGET, main, soon
+from injector import HOLD, MODES, Injector, sweep
+from move_fixture import K, MoveTest
+from power_cut import PowerCuts
+from recover_fixture import NUMBERS, SECRETS
+from replace_fixture import SmallDrives
+
+BLOCK = 4 * K
+
+
+def figure(name, value, unit, aim):
+    """As in tests/figure.sh."""
+    print(f"{name}: {value:.0f} {unit} (aim: at most {aim})", flush=True)
+    with open(os.getenv("HF_FIGURES") or os.devnull, "a", encoding="utf-8") as figures:
+        print(f"live move: {name}", f"{value:.0f}", unit, "max", aim, sep="\t", file=figures)
+
+
+class Host(threading.Thread):
+    """One path of host a. Like a driver, it repeats a command after BUSY, a unit attention or a lost connection."""
+
+    def __init__(self, test, number, lun, step):
+        super().__init__(daemon=True)
+        self.test, self.number, self.lun, self.step = test, number, NUMBERS[lun], step
+        self.random, self.ending, self.session = random.Random(number), threading.Event(), None
+        self.commands, self.longest, self.error = 0, 0, None
+
+    def attempt(self, cdb, data):
+        self.session = self.session or nexus.Session(int(ISCSI_PORT), TARGET, f"{IQN}:a", 10 + self.number, ("a", SECRETS["a"]))
+        self.session.send(self.lun, cdb, data)
+        return nexus.read_answer(self.session)
+
+    def does(self, cdb, data=b""):
+        start = time.monotonic()
+        while True:
+            try:
+                answer = self.attempt(cdb, data)
+            except (OSError, SystemExit, nexus.Refused):
+                assert self.test.daemon_may_end, "the connection was lost"
+                answer, self.session = "busy", None
+            if not answer:
+                break
+            assert (answer == "busy" or answer.startswith("6/")) and time.monotonic() < start + HANG_S, answer
+            time.sleep(.002)
+        self.commands += 1
+        self.longest = max(self.longest, time.monotonic() - start)
+
+    def run(self):
+        try:
+            while not self.ending.is_set():
+                self.step(self)
+        except AssertionError as error:
+            self.error = error
+        if self.session:
+            self.session.s.close()
+
+
+class LiveTest(MoveTest):
+    """`second` has random data in its first half. The copy reads it slowly, and waits in the middle while the file `hold` exists."""
+    SIZE, PATHS, PAUSE_S, daemon_may_end = 16 * M, 3, .002, False
+
+    def filters(self):
+        return f'filters: "fault:op=read,ms=5|fault:op=read,hang,off={self.SIZE // 4},len=512,while={self.dir}/hold"'
+
+    def store(self):
+        return f"path: second.img, size: {self.SIZE}, {self.filters()}"
+
+    def configuration(self):
+        return super().configuration().replace("reactors: 1", "reactors: 2")
+
+    def setUp(self):
+        super().setUp()
+        self.expected = bytearray(b"\2" * 512 + random.Random(1).randbytes(self.SIZE // 2 - 512) + bytes(self.SIZE // 2))
+        host = Host(self, 0, "second", None)
+        for at in range(0, self.SIZE // 2, 8 * K):
+            host.does(struct.pack(">BxQIxx", 0x8a, at // 512, 16), self.expected[at:at + 8 * K])
+        host.does(*nexus.COMMANDS["sync"]())
+        host.session.s.close()
+        self.moved, self.hosts_now = f"second={self.new}/second.img", []
+
+    def change_a_block(self, host):
+        """Each path has its own blocks, so the order of their commands does not matter."""
+        at = (host.random.randrange(self.SIZE // BLOCK // self.PATHS - 1) * self.PATHS + host.number + 1) * BLOCK
+        data = host.random.randbytes(BLOCK) if host.random.randrange(8) else bytes(BLOCK)
+        if any(data):
+            host.does(struct.pack(">BxQIxx", 0x8a, at // 512, BLOCK // 512), data)
+        else:
+            host.does(struct.pack(">BBQIxx", 0x93, 8, at // 512, BLOCK // 512), bytes(512))  # WRITE SAME with UNMAP
+        self.expected[at:at + BLOCK] = data
+        time.sleep(self.PAUSE_S)
+
+    def await_commands(self, n=20):
+        goals = [host.commands + n for host in self.hosts_now]
+        soon(lambda: all(host.error or host.commands >= goal for host, goal in zip(self.hosts_now, goals)))
+
+    @contextlib.contextmanager
+    def writing(self, *others):
+        self.hosts_now = [Host(self, n, "second", self.change_a_block) for n in range(self.PATHS)] + list(others)
+        for host in self.hosts_now:
+            host.start()
+        try:
+            self.await_commands(2)
+            yield
+            self.await_commands(2)
+        finally:
+            for host in self.hosts_now:
+                host.ending.set()
+            for host in self.hosts_now:
+                host.join()
+        self.assertEqual([host.error for host in self.hosts_now if host.error], [])
+
+    def inject_into_daemon(self):
+        injector = Injector(self.dir / "daemon.faults")
+        self.stop()
+        self.make_daemon(injector.environment)
+        self.start_daemon()
+        return injector
+
+    def jobs(self):
+        return [job for job in self.request(cmd="job list")["jobs"] if job["kind"] == "storage replace"]
+
+    def await_while_running(self, command, condition):
+        soon(lambda: condition() or command.poll() is not None and self.fail(command.stderr.read()))
+
+    def start_and_hold(self, *arguments):
+        """Returns the command, whose copy waits at a quarter of the disk."""
+        (self.dir / "hold").touch()
+        command = self.in_background("--plan", self.plan(*arguments)["id"], *arguments)
+        self.await_while_running(command, lambda: [job["done"] for job in self.jobs() if job["luns"] == ["second"]] == [self.SIZE // 4])
+        return command
+
+    def finish(self, command, status):
+        (self.dir / "hold").unlink(missing_ok=True)
+        said = command.communicate(timeout=HANG_S)[1]
+        self.assertEqual(command.returncode, status, said)
+        return said
+
+    def assert_served_from(self, path):
+        self.assertEqual(self.stored("second"), pathlib.Path(path))
+        self.assert_bytes("second", self.expected)
+        self.assert_restored([2, 2, 2])
+
+    def assert_unmoved(self):
+        soon(lambda: not self.jobs())
+        self.assert_served_from(self.data / "second.img")
+        self.assertEqual((list(self.new.glob("second*")), list(self.state_dir.glob("*.successor"))), ([], []))
+
+    def assert_next_backup_is_incremental(self):
+        """It has the same bytes as the disk, and the snapshots in between are no obstacle."""
+        said = self.text("backup", "run", "job")
+        self.assertNotIn("chain_broken", self.daemon.text())
+        self.assertRegex(said, r"disk@\S+ 0B read")
+        self.text("backup", "restore", "--force", "job", "second", "copy", f"path={self.state_dir}/copy.img")
+        self.assertEqual((self.state_dir / "copy.img").read_bytes(), self.stored("second").read_bytes())
+
+
+class Files(LiveTest):
+    def test_a_directory_moves_under_load(self):
+        def defend(host):
+            host.does(*nexus.COMMANDS["register"]("7"))
+            host.does(*nexus.COMMANDS["reserve"]("7", 1))
+            host.does(*nexus.COMMANDS["fill"](8, 512, host.commands % 256))
+            time.sleep(.005)
+        self.text("backup", "run", "job")
+        self.text("snapshot", "create", "disk", "second", "noon")
+        self.assertRegex(self.attempt("--dry-run", self.mapping).out, f"from {self.data}/quorum.img, while it stays online")
+        defender = Host(self, 9, "quorum", defend)
+        with self.writing(defender):
+            self.assertEqual(self.recover(self.mapping), "moved moved moved")
+        figure("longest write", 1000 * max(host.longest for host in self.hosts_now[:-1]), "ms", 1000)
+        figure("longest command of the witness", 1000 * defender.longest, "ms", 1000)
+        self.assert_served_from(self.new / "second.img")
+        self.assertEqual((self.states(), self.json("problem", "list")["problems"]), (["ready"] * 3, []))
+        self.assertEqual((self.new / "quorum.img").read_bytes()[BLOCK], (defender.commands - 1) % 256)
+        self.assertIn("the LUN has got new storage since", self.holdfast("lun", "set", "second", f"path={self.data}/second.img").err)
+        self.assert_next_backup_is_incremental()
+        self.assertNotIn("noon", self.text("snapshot", "list", "disk"))
+
+    def test_a_thin_disk_of_10_tb(self):
+        self.text("lun", "add", "kvm", "huge", f"path={self.data}/huge.img", "size=10T")
+        with open(self.data / "huge.img", "r+b") as file:
+            os.pwrite(file.fileno(), bytes(M) + b"end", (10 << 40) - M - 3)
+        self.assertEqual((self.recover(f"huge={self.new}/huge.img"), self.result["luns"][0]["stays_online"]), ("moved", True))
+        with open(self.new / "huge.img", "rb") as file:
+            self.assertEqual(os.pread(file.fileno(), 5, (10 << 40) - 4), b"\0end")
+        self.assertLess((self.new / "huge.img").stat().st_blocks * 512, M // 2)
+
+    def test_a_write_to_the_present_step_is_not_lost(self):
+        """The copy has read its old data, and writes that after the host's new data has reached the old disk."""
+        injector = self.inject_into_daemon()
+        injector.arm(HOLD, 1, "pwrite .part-")
+        command = self.in_background("--plan", self.plan(self.moved)["id"], self.moved)
+        self.await_while_running(command, injector.hit)
+        session = self.login("a")
+        self.ask(session, "second", "00")
+        session.send(NUMBERS["second"], *nexus.COMMANDS["fill"](8, BLOCK, 9))
+        self.expected[BLOCK:2 * BLOCK] = b"\x09" * BLOCK
+        soon(lambda: (self.data / "second.img").read_bytes()[BLOCK] == 9)
+        injector.disarm()
+        self.assertEqual(session.status(), 0)
+        self.finish(command, 0)
+        self.assert_served_from(self.new / "second.img")
+
+    def test_it_is_cancelled(self):
+        with self.writing():
+            command = self.start_and_hold(self.moved, f"disk={self.new}/disk.img")
+            [job] = self.jobs()
+            self.assertEqual((job["total"], self.luns()["second"]["state"]), (self.SIZE, "ready"))
+            threading.Timer(.2, (self.dir / "hold").unlink).start()
+            self.text("job", "cancel", str(job["job"]))
+            self.assertIn("second: the job was cancelled", self.finish(command, 1))
+        self.assert_unmoved()
+
+    def test_the_command_is_interrupted(self):
+        with self.writing():
+            command = self.start_and_hold(self.moved)
+            command.send_signal(signal.SIGINT)
+            self.assertIn("the job continues", self.finish(command, -signal.SIGINT))
+            soon(lambda: self.jobs()[0]["done"] == self.SIZE)
+            other = f"second={self.new}/other.img"
+            self.await_commands()
+            [part] = self.new.glob("*.part-*")
+            inode = part.stat().st_ino
+            self.assertEqual(self.attempt(self.moved).status, 0)
+        self.assertEqual((self.new / "second.img").stat().st_ino, inode)
+        self.assert_served_from(self.new / "second.img")
+        with self.writing():
+            command = self.start_and_hold(other)
+            command.kill()
+            self.finish(command, -signal.SIGKILL)
+            self.assertIn("is being moved to", self.start(f"second={self.new}/third.img")["error"]["message"])
+
+    def test_an_upgrade(self):
+        with self.writing():
+            command = self.start_and_hold(self.moved)
+            command.kill()
+            self.finish(command, -signal.SIGKILL)
+            self.text("upgrade")
+        self.assert_unmoved()
+        with self.writing():
+            self.assertEqual(self.recover(self.moved), "moved")
+        self.assert_served_from(self.new / "second.img")
+
+    def test_the_daemon_stops(self):
+        command = self.start_and_hold(self.moved)
+        command.kill()
+        self.finish(command, -signal.SIGKILL)
+        self.stop()
+        self.start_daemon()
+        self.assert_unmoved()
+
+    def test_the_lun_grows_or_is_reopened(self):
+        for change, reason in (("set", "second", "direct=off"), "was closed"), (("resize", "second", "20M"), "has grown"):
+            command = self.start_and_hold(self.moved)
+            command.send_signal(signal.SIGSTOP)
+            (self.dir / "hold").unlink()
+            self.text("lun", *change)
+            command.send_signal(signal.SIGCONT)
+            self.assertIn(reason, self.finish(command, 1))
+            self.expected += bytes(self.luns()["second"]["size"] - len(self.expected))
+            self.assert_unmoved()
+
+    def test_the_new_file_system_fills_up(self):
+        self.mount(self.new, "24M")
+        with self.writing():
+            command = self.start_and_hold(self.moved)
+            with contextlib.suppress(OSError), open(self.new / "ballast", "wb", buffering=0) as ballast:
+                while ballast.write(bytes(M)):
+                    pass
+            self.assertIn("No space left on device", self.finish(command, 1))
+        self.assert_unmoved()
+
+    def test_the_new_drive_hangs(self):
+        injector = self.inject_into_daemon()
+        command = self.start_and_hold(self.moved)
+        injector.arm(HOLD, 1, "pwrite .part-")
+        self.write("second", BLOCK, BLOCK, 9)
+        self.expected[BLOCK:2 * BLOCK] = b"\x09" * BLOCK
+        self.assertIn("has not completed a write within 5 s", self.finish(command, 1))
+        injector.disarm()
+        self.assert_unmoved()
+
+    def test_a_fence_waits_for_no_step(self):
+        with self.writing():
+            command = self.start_and_hold(self.moved)
+            a, b = self.login("a"), self.login("b")
+            for session, *words in (a, "register", 1), (b, "register", 2), (a, "preempt", 1, 2), (a, "clear", 1):
+                self.does(session, "second", *words)
+            self.finish(command, 0)
+        self.assert_served_from(self.new / "second.img")
+
+    def test_a_bad_block_of_a_disk_in_use(self):
+        self.text("lun", "set", "second", f"filters=fault:op=read,off={M},len=512")
+        self.stop()
+        self.enterContext(mock.patch.dict(os.environ, HOLDFAST_QUIET_MS="60000"))
+        self.start_daemon()
+        with self.writing():
+            self.assertRegex(self.start(self.moved)["error"]["message"], "cannot read the old storage.*offline")
+        self.assertEqual((self.states(), list(self.new.glob("second*"))), (["ready"] * 3, []))
+
+    def test_the_switch_waits_for_a_snapshot(self):
+        gate = self.state_dir / "gate"
+        self.text("lun", "set", "second", f"snapshots.before=until [ -e {gate} ]; do sleep 0.05; done")
+        self.request(cmd="snapshot create", luns=["second"], snapshot="slow")
+        command = self.in_background("--plan", self.plan(self.moved)["id"], self.moved)
+        self.assertIn("Waiting for the disk's other jobs", command.stderr.readline())
+        gate.touch()
+        self.finish(command, 0)
+        self.assertTrue((self.data / "second.img.snapshots/slow.img").exists())
+
+    def test_the_daemon_overwrites_only_a_copy(self):
+        before, suffix = (self.data / "disk.img").read_bytes(), ".part-" + self.luns()["second"]["uuid"][:8]
+        run("install", "-odaemon", "-m600", "/dev/null", self.data / "plain")
+        os.truncate(self.data / "plain", self.SIZE)
+        (self.data / f"link{suffix}").symlink_to("disk.img")
+        for name, reason in ("disk.img", "another LUN"), ("second.img", "in use"), ("plain", "neither"), (f"link{suffix}", "symbolic"):
+            job = self.request(cmd="lun mirror", lun="second", path=str(self.data / name))["job"]
+            soon(lambda: not self.jobs())
+            self.assertIn(reason, self.answer(cmd="snapshot job", job=job)["error"])
+        self.assertEqual(self.answer(cmd="lun mirror", lun="second", path="x")["code"], "bad_request")
+        self.assertEqual(self.answer(cmd="lun mirrored", lun="second", path="/x")["code"], "not_found")
+        self.assertEqual((self.data / "disk.img").read_bytes(), before)
+        self.assert_served_from(self.data / "second.img")
+
+
+class Devices(LiveTest):
+    """A bare drive, a larger one with former data, and one that is large enough for a label."""
+    SIZE = 4 * M
+
+    def store(self):
+        self.drives = SmallDrives(self, [(size, "512") for size in ("4M", "6M", "64M")])
+        self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.dir}:{os.environ['PATH']}"))
+        return super().store()
+
+    def test_files_and_devices_in_any_combination(self):
+        bare, larger, labelled = self.drives.paths
+        pathlib.Path(larger).write_bytes(b"\7" * 6 * M)
+        for place, offset in (bare, 0), (larger, 0), (labelled, 16 * M), (f"{self.new}/second.img", 0):
+            with self.writing():
+                self.recover(f"second={place}", *["second=overwrite"] * (place == larger))
+            lun, = self.result["luns"]
+            self.assertEqual((lun["stays_online"], lun.get("data_offset", 0), self.states()), (True, offset, ["ready"] * 3))
+            size = self.luns()["second"]["size"]
+            self.assertTrue(self.stored("second").read_bytes()[offset:offset + size] == self.expected.ljust(size, b"\0"), place)
+        self.assertLess((self.new / "second.img").stat().st_blocks * 512, 2 * self.SIZE)
+        self.assert_restored([2, 2, 2])
+        self.text("backup", "run", "job")
+        self.assertNotIn("chain_broken", self.daemon.text())
+
+    def test_the_plan_says_that_data_dir_stays(self):
+        places = [f"{name}={drive}" for name, drive in zip(("disk", "second", "quorum"), self.drives.paths)]
+        self.assertNotIn("data_dir", str(self.plan(*places[1:])["notes"]))
+        self.assertIn(f"data_dir stays {self.data}", str(self.plan(*places)["notes"]))
+        self.assertEqual(self.plan(*places, self.mapping)["data_dir"], str(self.new))
+
+
+class Offered(LiveTest):
+    """The steps of a command that is killed when it has written the configuration."""
+    SIZE = M
+
+    def offer(self):
+        self.new.mkdir(exist_ok=True)
+        os.chown(self.new, self.data.stat().st_uid, -1)
+        part = self.new / f"second.img.part-{self.luns()['second']['uuid'][:8]}"
+        run("install", f"-o{self.data.stat().st_uid}", "-m600", self.data / "second.img", part)
+        self.request(cmd="lun mirror", lun="second", path=str(part))
+        soon(lambda: self.jobs()[0]["done"] == self.SIZE)
+        part.rename(self.new / "second.img")
+        self.request(cmd="lun mirrored", lun="second", path=f"{self.new}/second.img")
+
+    def set_path(self, old, new):
+        self.config.write_text(self.config.read_text().replace(f"path: {old}", f"path: {new}"))
+
+    def write_once(self, value):
+        self.write("second", BLOCK, BLOCK, value)
+        self.expected[BLOCK:2 * BLOCK] = bytes([value]) * BLOCK
+
+    def test_either_path_is_right_after_a_stop_or_a_kill(self):
+        for end, path in (self.stop, self.data), (lambda: self.daemon.kill(), self.data), (self.stop, self.new):
+            (self.new / "second.img").unlink(missing_ok=True)
+            self.offer()
+            self.write_once(self.expected[BLOCK] ^ 1)
+            end()
+            if path == self.new:
+                self.set_path("second.img", self.new / "second.img")
+            self.start_daemon()
+            self.assert_served_from(path / "second.img")
+            other = self.new if path == self.data else self.data
+            self.assertIn("new storage", self.holdfast("lun", "set", "second", f"path={other}/second.img").err)
+
+    def test_a_copy_that_lacks_a_write_is_never_served(self):
+        injector = self.inject_into_daemon()
+        self.offer()
+        injector.arm(MODES["fail"], 1, "fdatasync new/second.img")
+        self.write_once(9)
+        self.daemon.kill()
+        self.set_path("second.img", self.new / "second.img")
+        self.start_daemon()
+        self.assertEqual(self.states(), ["ready", "strange_state", "ready"])
+        self.text("lun", "set", "--force", "second", f"path={self.data}/second.img")
+        self.assert_served_from(self.data / "second.img")
+
+    def test_the_copy_fails_while_the_lun_is_closed(self):
+        injector = self.inject_into_daemon()
+        injector.arm(HOLD, 1, "rename .changes")
+        with self.writing():
+            command = self.in_background("--plan", self.plan(self.moved)["id"], self.moved)
+            self.await_while_running(command, injector.hit)
+            (self.new / "second.img").chmod(0)
+            injector.disarm()
+            self.assertIn("the copy cannot be served", self.finish(command, 1))
+        self.assert_served_from(self.data / "second.img")
+
+
+class Power(LiveTest):
+    SIZE = M
+    offer, set_path, write_once = Offered.offer, Offered.set_path, Offered.write_once
+
+    def configuration(self):
+        return super().configuration().replace("user: daemon\n", "")
+
+    def make_daemon(self):
+        for path in self.config.parent.iterdir():
+            path.chmod(0o600)
+        self.cuts = PowerCuts(self, self.root, ("run", "backups"))
+        self.environment = self.cuts.environment()
+        super().make_daemon(self.environment)
+
+    def boot(self):
+        self.start_daemon()
+        for name, lun in self.luns().items():
+            if lun["state"] in ("lost_writes", "unconfirmed_flush"):  # the host is listed as a writer until a moment after its flush
+                self.text("lun", "recover", name)
+
+    def test_a_cut_at_any_point(self):
+        arguments = "--plan", self.plan(self.moved)["id"], self.moved
+
+        def check(ended):
+            self.boot()
+            self.assert_served_from(self.new / "second.img" if ended else self.stored("second"))
+            repeat = self.attempt(*arguments)
+            self.assertEqual(repeat.status, 0, repeat.err)
+            self.assert_served_from(self.new / "second.img")
+        self.cuts.sweep(lambda: self.assertEqual(self.attempt(*arguments).status, 0), check, self.daemon.kill)
+
+    def test_a_write_just_before_the_switch(self):
+        self.offer()
+        self.set_path("second.img", self.new / "second.img")
+
+        def check(ended):
+            self.boot()
+            if ended:
+                self.assert_served_from(self.new / "second.img")
+        self.cuts.sweep(lambda: self.write_once(9), check, self.daemon.kill)
+
+
+class Faults(LiveTest):
+    """After a fault at each system call, the disk has all writes, and a repeat moves it."""
+    SIZE, PATHS, PAUSE_S, daemon_may_end = M, 1, .02, True
+
+    def filters(self):
+        return "format: raw"
+
+    def change_a_block(self, host):
+        """Unlike an UNMAP, this makes no call that could fail on the old disk."""
+        at, data = host.random.randrange(1, self.SIZE // BLOCK) * BLOCK, os.urandom(BLOCK)
+        host.does(struct.pack(">BxQIxx", 0x8a, at // 512, BLOCK // 512), data)
+        self.expected[at:at + BLOCK] = data
+        time.sleep(self.PAUSE_S)
+
+    def try_fault(self, victim, mode, nth):
+        injector, path = self.injectors[victim], self.root / f"{victim}-{mode}{nth}/second.img"
+        arguments = "--plan", self.plan(f"second={path}")["id"], f"second={path}"
+        with self.subTest(case=f"{victim} {mode} {nth}"):
+            with self.writing():
+                injector.arm(MODES[mode], nth)
+                done = self.attempt(*arguments)
+                injector.disarm()
+                if (victim, mode) == ("daemon", "kill") or nth % 4 == 0:
+                    self.daemon.kill()
+                    self.start_daemon()
+                if self.luns()["second"]["state"] in ("failed", "unconfirmed_flush"):  # the fault was in a flush of the disk itself
+                    self.assertRegex(injector.hit() if mode != "kill" and nth % 4 else "fdatasync", "^fdatasync|^sync_file_range")
+                    self.text("lun", "recover", "second")
+            self.assertTrue(self.stored("second").read_bytes() == self.expected, (injector.hit(), done.err))
+            with self.writing():
+                repeat = self.attempt(*arguments)
+                if "the plan is not the one" in repeat.err:
+                    repeat = self.attempt("--plan", self.plan(arguments[2])["id"], arguments[2])
+            self.assertEqual(repeat.status, 0, (injector.hit(), done.err, repeat.err))
+            self.assert_served_from(path)
+        return bool(injector.hit())
+
+    def test_a_repeat_completes_it(self):
+        self.injectors = {"daemon": self.inject_into_daemon(), "command": Injector(self.dir / "faults")}
+        self.environment = self.injectors["command"].environment
+        sweep("live move", ["command", "daemon"], self.try_fault)
+
+
+main()
