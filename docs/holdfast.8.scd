@@ -947,7 +947,8 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 	_OLD_ is a path or its beginning, and also applies to *snapshots.dir* of these LUNs, and to
 	*data_dir* unless a disk in it stays. *data_dir* also follows its last disk to another file system.
-	API tokens get the new directories of their disks, and lose those that are left empty. For a LUN's name, _NEW_ is a path, *overwrite* (a device),
+	API tokens get the new directories of their disks, and lose those that are left empty.
+	For a LUN's name, _NEW_ is a path, *overwrite* (a device),
 	*backup* (restore it even if it can be read), *skip* or *newest*. An argument without "=" is a
 	destination to read beside those of the jobs.
 

@@ -251,12 +251,24 @@ static void task_remap(struct task *t, const struct lun_map *map)
 		t->cmd.scsi.readonly = t->set->gate.readonly;
 }
 
+/* Whether the host knows the disk that `next` serves. next may be NULL. */
+static bool knows_disk(const struct task_set *ts, const struct lu *next)
+{
+	const struct lu_ident *was = lu_known(ts->gate.view->lu);
+
+	if (!next || !lu_identified(was) || ts->gate.g.ua & 1u << UA_LUNS_CHANGED)
+		return false;
+	return !memcmp(was->uuid, lu_known(next)->uuid, sizeof(was->uuid));
+}
+
 void session_remap(struct session *s, const struct lun_map *map)
 {
 	bool others = !lun_map_alike(s->map, map);
 	struct task *t;
 
 	s->remapped |= others;
+	if (others)
+		memset(s->reopened, 0, sizeof(s->reopened));
 	for (unsigned lun = 0; lun <= LUN_MAX; lun++) {
 		struct task_set **page = s->sets[lun / SET_PAGE], *ts;
 
@@ -271,6 +283,8 @@ void session_remap(struct session *s, const struct lun_map *map)
 			set_stay(ts, lun_map_readonly(map, lun), others);
 			continue;
 		}
+		if (!others && knows_disk(ts, lun_map_find(map, lun)))
+			s->reopened[lun / 8] |= (uint8_t)(1u << lun % 8);
 		set_leave(s, ts);
 		page[lun % SET_PAGE] = NULL;
 	}

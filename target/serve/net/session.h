@@ -44,6 +44,8 @@ struct session {
 	struct node *node;	   /* target, a reference; NULL in discovery sessions */
 	const struct lun_map *map; /* the LUNs that it sees */
 	bool remapped;		   /* they are others than at the login */
+	/* A bit for each LUN that was only reopened since the host has heard of its disk. */
+	uint8_t reopened[LUN_MAX / 8 + 1];
 	/* A reference to `map`, if that has less than a new login would get (renew.h); or NULL. */
 	struct lun_map *restricted;
 	struct host_entry *host; /* state/host_luns.h; NULL in discovery sessions */
