@@ -4,7 +4,7 @@
 #include <glob.h>
 #include <stdlib.h>
 
-#include "target/runtime/base/crc32c_text.h"
+#include "target/runtime/base/fnv.h"
 #include "target/runtime/base/sysfs.h"
 
 enum { LAYERS_MAX = 16, DISKS_MAX = 256 };
@@ -12,12 +12,13 @@ enum { LAYERS_MAX = 16, DISKS_MAX = 256 };
 /* A set of whole disks, by the hashes of their directories. */
 struct disks {
 	unsigned n;
-	uint32_t hashes[DISKS_MAX];
+	uint64_t hashes[DISKS_MAX];
 };
 
 static void disks_add(struct disks *disks, const char *dir)
 {
-	const uint32_t hash = crc32c_text(dir);
+	/* Twice, or names that differ only at their ends would give equal sums. */
+	const uint64_t hash = fnv64_text(fnv64_text(FNV64_START, dir), dir);
 
 	for (unsigned i = 0; i < disks->n; i++)
 		if (disks->hashes[i] == hash)
@@ -63,7 +64,7 @@ uint64_t drive_id_in_sysfs(const char *dir, dev_t dev)
 		return UINT64_C(1) << 62 | dev;
 	for (unsigned i = 0; i < disks.n; i++)
 		sum += disks.hashes[i];
-	return (uint64_t)disks.n << 48 | sum;
+	return sum ?: 1;
 }
 
 uint64_t drive_id_of_device(dev_t dev)
@@ -75,5 +76,5 @@ uint64_t drive_id_of_device(dev_t dev)
 
 uint64_t drive_id_of_pool(const char *ceph_conf, const char *pool)
 {
-	return UINT64_C(1) << 63 | (uint64_t)crc32c_text(ceph_conf) << 32 | crc32c_text(pool);
+	return fnv64_text(fnv64_bytes(FNV64_START, ceph_conf, strlen(ceph_conf) + 1), pool) ?: 1;
 }

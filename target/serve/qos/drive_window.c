@@ -43,7 +43,7 @@ static void round_begin(struct drive_window *w, enum window_phase phase, double 
 	const uint64_t passage_ns = min_u64(w->round.longest_ns, ROUND_ENOUGH_MS * MS);
 
 	w->round = (struct window_round){ .goal = ROUND_WINDOWS * min_u64(next, load.running) };
-	/* Until the drive's queue has its new length, hits in a cache come in a burst, or not at all. */
+	/* Until the queue has its new length, cache hits come in a burst, or not at all. */
 	if (next != w->size) {
 		w->round.settle = load.running;
 		w->round.settled_ns = w->completed_ns + passage_ns;
