@@ -129,9 +129,9 @@ class BadSector(ReplaceTest):
         with mock.patch.dict(os.environ, HOLDFAST_QUIET_MS="3600000"):  # no stall makes the host quiet
             self.restart_without()
         session, moved = self.login("a"), f"second={self.data}/new.img"
-        self.is_refused_under_writes(session, moved)
         (self.dir / "bad").touch()
         self.assertRegex(self.ask(session, "second", "28000000000800000100"), "^[34]/")
+        self.is_refused_under_writes(session, moved)
         self.is_refused_under_writes(session, moved, "second=backup")
         self.is_refused_under_writes(session, moved, "second=backup", "--hosts-restarted")
 
