@@ -3,7 +3,8 @@
 import re
 
 from command import IQN, main, soon
-from console_fixture import NETWORKS, ROOT, SQL, ServerTest, holdfast, in_root, secret_in
+from console_fixture import NETWORKS, ROOT, SQL, ServerTest, holdfast, in_root, lun, secret_in
+from storage_fixture import Drives, run
 
 AGE = r" \(\d+ minutes? ago\)"
 
@@ -168,6 +169,75 @@ class Restores(OutcomeTest):
         self.assertRegex(ui.text(), f"(?s)goes offline for a.*the backup of .*{AGE}.*All later writes are lost.*being written by a")
         self.assertFalse(ui.can_click("Move"))
         ui.look("move-in-use")
+
+
+class Moves(OutcomeTest):
+    """Host a writes to vms all the time, and must get no error."""
+
+    def review_move(self, disk, storage, **more):
+        self.ui.click("Disks")
+        self.ui.menu("Move to new storage", disk)
+        self.ui.fill({f"New storage for {disk}": storage})
+        self.ui.review(more)
+        self.ui.confirm("Move", "move")
+
+    def test_progress_and_stop(self):
+        ui, hold = self.ui, ROOT / "run/holdfast/hold"
+        for lba in 8, 1 << 20:
+            self.assertEqual(self.connect("b").tell("fill", 0, 0, lba, 512, 1), "status 00")
+        holdfast("lun", "set", "vms", "filters=fault:op=read,hang,off=536870912,len=512,while=/run/holdfast/hold")
+        hold.touch()
+        self.review_move("vms", "Another", **{"Directory or device": "/srv/new"})
+        ui.sees("vms stays online for a, b")
+        self.assertNotRegex(ui.text(), "goes offline|in use|unreadable ranges would")
+        ui.look("move-review")
+        ui.click("Move")
+        ui.sees(" of 1 GiB")
+        ui.click("Continue in the background")
+        ui.sees("Moving vms to new storage", "Running jobs")
+        ui.sees(" of 1 GiB", "Running jobs")
+        ui.look("move-running")
+        ui.click("Stop", "Running jobs")
+        ui.sees("stays on its old storage")
+        ui.click("Stop job")
+        ui.sees("is cancelled, but still waits")  # for the read that hangs
+        hold.unlink()
+        ui.click("Cancel")
+        ui.sees("was cancelled")
+        ui.loses("Running jobs")
+        ui.look("move-stopped")
+        self.assertEqual([lun("vms")[key] for key in ("state", "backing_store")], ["ready", "/srv/holdfast/vms.img"])
+        self.review_move("vms", "Another", **{"Directory or device": "/srv/new"})
+        ui.click("Move")
+        ui.sees("Hosts need no step")
+        self.assertEqual(lun("vms")["backing_store"], "/srv/new/vms.img")
+
+    def test_restores_after_all_disks_have_left_the_old_drive(self):
+        ui, host = self.ui, self.connect("b")
+        drives = Drives(self, ROOT, ROOT / "usr/bin", 1, 2 << 30)
+        drives.mount("sys", "--bind", "-o", "ro", "/sys")
+        run("mkfs.ext4", "-q", drives.paths[0])
+        drives.mount("media/new", drives.paths[0])
+        self.add_recovery_target()
+        host.write(0, SQL, 1)
+        self.back_up("sql")
+        host.write(0, SQL, 2)
+        for disk in "sql", "vms", "quorum":
+            self.review_move(disk, "File system /media/new")
+            ui.apply("Move")
+        in_root("sh", "-c", "rm -r /srv/holdfast; touch /srv/holdfast")
+        self.visit("backups/job")
+        ui.click("Restore as new disk", "sql")
+        ui.review({})
+        ui.apply("Restore")
+        self.assertEqual((self.connect("r", "recovery").read(0, lun("sql-restored")), host.read(0, SQL)), (1, 2))
+        holdfast("host", "add", f"aid={IQN}:aid", "group=")
+        ui.click("Open as temporary disk", "sql")
+        ui.review({})
+        ui.apply("Open")
+        ui.sees("Ready", "sql-backup")
+        ui.click("Overview")
+        ui.sees("No problems")
 
 
 if __name__ == "__main__":
