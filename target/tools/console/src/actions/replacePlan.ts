@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a plan of `storage replace` means for the data and for the hosts.
 import type { Finding, PlannedDisk } from "../cli/recovery";
-import type { Change, Effect, LunDetails } from "../cli/results";
+import type { Change, Effect, Host, LunDetails } from "../cli/results";
 import { ask, type Failure } from "../cli/run";
 import { dated, some } from "../format";
 import type { Values } from "../forms/form";
@@ -48,9 +48,10 @@ function describeDisk(disk: ReplacedDisk) {
 		+ `${unreadable} would ${others.length ? `come from ${others.join(", or else ")}` : "become zeroes, because there is no backup"}.`;
 }
 
-async function whileServed({ name }: ReplacedDisk): Promise<OnHosts> {
+async function whileServed({ name }: ReplacedDisk, all: Host[]): Promise<OnHosts> {
 	const { luns: [{ access }] } = await ask<{ luns: LunDetails[] }>("lun show", name);
-	const hosts = some(access.flatMap(acl => acl.host ?? acl.initiator ?? [])) || "its hosts";
+	const members = (entry: string) => all.filter(host => host.name === entry || host.group === entry).map(host => host.name);
+	const hosts = some([...new Set(access.flatMap(acl => (acl.host ? members(acl.host) : acl.initiator ?? [])))]) || "its hosts";
 	return { effects: [{ text: `${name} stays online for ${hosts}. It is slower during the copy, and pauses briefly.`, force: false }] };
 }
 
@@ -68,7 +69,8 @@ async function whileOffline({ name, readable }: ReplacedDisk, values: Values): P
 
 export async function reviewPlan(plan: Change, values: Values): Promise<{ preview: Change; error?: Failure }> {
 	const disks = changedDisks(plan);
-	const onHosts = await Promise.all(disks.map(disk => (disk.stays_online ? whileServed(disk) : whileOffline(disk, values))));
+	const { hosts } = await ask<{ hosts: Host[] }>("host list");
+	const onHosts = await Promise.all(disks.map(disk => (disk.stays_online ? whileServed(disk, hosts) : whileOffline(disk, values))));
 	const [message, ...details] = onHosts.flatMap(({ refusal }) => refusal ?? []);
 	const advice = "Unmount it on all hosts, or take it offline in their cluster. Then review again.";
 	return {
