@@ -152,6 +152,20 @@ CASE(preempt_and_abort_of_hung_write)
 	only_its_blocks_wait(PREEMPT_AND_ABORT);
 }
 
+/* The ranges of one UNMAP may be at both ends of the disk. */
+CASE(preempt_of_hung_unmap)
+{
+	start((struct setup){ 0 });
+	disk_hold(0, 1U << IO_DISCARD);
+	send_unmap(a, 0, BLOCK, 2);
+	sim_run_on(JITTER);
+	disk_hold_no_more(0);
+	expect_answer("the fence", send_pr_out(b, 0, PREEMPT, KEY_B, KEY_A), SAM_GOOD, LIMIT);
+	expect_answer("a read between the ranges", send_read(third, 0, BLOCK + 8, 8), SAM_GOOD, 0);
+	expect_answer("a write there", send_write(b, 0, BLOCK + 8, 8, 1), SAM_GOOD, 0);
+	expect_to_wait("a read", send_read(third, 0, BLOCK, 1));
+}
+
 CASE(write_after_fence_lands_last)
 {
 	start((struct setup){ 0 });

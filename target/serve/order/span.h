@@ -27,6 +27,7 @@ bool spans_meet(const struct spans *a, const struct spans *b);
 
 /* Makes the set of n > 0 ranges, in any order. It takes over the array, which is from malloc(). */
 void spans_from(struct spans *s, struct span *parts, unsigned n);
-void spans_free(struct spans *s); /* frees the parts, if any */
+bool spans_copy(struct spans *to, const struct spans *from); /* false: out of memory */
+void spans_free(struct spans *s);			     /* frees the parts, if any */
 
 #endif
