@@ -17,7 +17,7 @@ from injector import HOLD, MODES, Injector, sweep
 from move_fixture import K, MoveTest
 from power_cut import PowerCuts
 from recover_fixture import NUMBERS, SECRETS
-from replace_fixture import SmallDrives
+from replace_fixture import RESERVATION_CONFLICT, SmallDrives
 
 BLOCK = 4 * K
 
@@ -72,8 +72,11 @@ class LiveTest(MoveTest):
     """`second` has random data in its first half. The copy reads it slowly, and waits in the middle while the file `hold` exists."""
     SIZE, PATHS, PAUSE_S, daemon_may_end = 16 * M, 3, .002, False
 
+    def slow_reads(self):
+        return f"fault:op=read,ms=5|fault:op=read,hang,off={self.SIZE // 4},len=512,while={self.dir}/hold"
+
     def filters(self):
-        return f'filters: "fault:op=read,ms=5|fault:op=read,hang,off={self.SIZE // 4},len=512,while={self.dir}/hold"'
+        return f'filters: "{self.slow_reads()}"'
 
     def store(self):
         return f"path: second.img, size: {self.SIZE}, {self.filters()}"
@@ -301,6 +304,32 @@ class Files(LiveTest):
                 self.does(session, "second", *words)
             self.finish(command, 0)
         self.assert_served_from(self.new / "second.img")
+
+    def test_the_copy_passes_a_fenced_write_that_hangs(self):
+        """It reads the old data there. No host may see that, before the switch or after it."""
+        at, hang = self.SIZE * 3 // 8, self.dir / "hang"
+        self.text("lun", "set", "second", f"filters={self.slow_reads()}|fault:op=write,hang,off={at},len=512,while={hang}")
+        command = self.start_and_hold(self.moved)
+        command.send_signal(signal.SIGSTOP)
+        a, b = self.login("a"), self.login("b")
+        for session, *words in (a, "register", 1), (b, "register", 2), (a, "reserve", 1, 5), (b, "sync"):
+            self.does(session, "second", *words)
+        hang.touch()
+        b.send(NUMBERS["second"], *nexus.COMMANDS["fill"](at // 512, 512, 9))
+        self.expected[at:at + 512] = b"\x09" * 512
+        soon(lambda: self.luns()["second"]["tasks"])
+        self.does(a, "second", "preempt", 1, 2)
+        nexus.ask(a, NUMBERS["second"], f"2800{at // 512:08x}00000100", False)
+        (self.dir / "hold").unlink()
+        soon(lambda: self.jobs()[0]["done"] == self.SIZE)
+        self.assertEqual(self.ask(a, "second", "28000000000000000100"), "02" * 512)
+        hang.unlink()
+        self.assertEqual(nexus.read_answer(a), "09" * 512)
+        command.send_signal(signal.SIGCONT)
+        self.finish(command, 0)
+        self.assert_served_from(self.new / "second.img")
+        with self.assertRaisesRegex(AssertionError, f"^{RESERVATION_CONFLICT} != 0"):
+            self.does(self.login("b"), "second", "fill", 0, 512, 7)
 
     def test_a_bad_block_of_a_disk_in_use(self):
         self.text("lun", "set", "second", f"filters=fault:op=read,off={M},len=512")

@@ -5,6 +5,8 @@
  */
 #include "scsi/io.h"
 #include "target/serve/lu/drain.h"
+#include "target/serve/lu/lu.h"
+#include "target/serve/manage/daemon_state.h"
 #include "tests/sim/cases.h"
 #include "tests/sim/copies.h"
 #include "tests/sim/snapshots.h"
@@ -117,8 +119,8 @@ CASE(new_session_during_fence)
 	hang_write(a, BLOCK);
 	fence = send_pr_out(b, 0, RESERVE, KEY_B, 0);
 	sim_run_on(JITTER);
-	for (uint8_t isid = 1; isid <= SESSIONS; isid++)
-		send_write(client_login("a", isid, 1), 0, OTHER_BLOCK, 1, LATE);
+	for (unsigned isid = 1; isid <= SESSIONS; isid++)
+		send_write(client_login("a", (uint8_t)isid, 1), 0, OTHER_BLOCK, 1, LATE);
 	expect_answer("the fence", fence, SAM_GOOD, LIMIT);
 	if (disk_block(0, OTHER_BLOCK)[0])
 		fail("a write of the fenced host has begun while the fence drained");
@@ -241,6 +243,49 @@ CASE(fence_waits_for_store_with_commands)
 	expect_to_wait("the fence", fence);
 }
 
+CASE(barrier_of_abort_does_not_serve_store_with_commands)
+{
+	struct request *write;
+
+	world.store_commands = true;
+	start((struct setup){ 0 });
+	write = hang_write(a, BLOCK);
+	expect_answer("the abort", client_tmf(a, TMF_ABORT_TASK, 0, write), TMF_RSP_COMPLETE,
+		      LIMIT);
+	expect_to_wait("the fence", send_pr_out(b, 0, PREEMPT, KEY_B, KEY_A));
+}
+
+static bool is_not_ready;
+
+static void not_ready_done(struct lu_change *c)
+{
+	is_not_ready = true;
+}
+
+/* The next LU on this disk has none of its barriers. */
+CASE(lun_that_is_not_ready_waits_for_fenced_write)
+{
+	static struct lu_change change = { .done = not_ready_done };
+	struct request *write, *abort;
+
+	start((struct setup){ 0 });
+	write = fence_hung_write(PREEMPT);
+	change.lu = served()->lus[0];
+	reactor_enter(change.lu->home);
+	lu_change_caps(&change);
+	change.rq.not_ready = true;
+	lu_change_submit(change.lu, &change);
+	reactor_leave();
+	sim_run_on(JITTER);
+	abort = client_tmf(a, TMF_ABORT_TASK, 0, write);
+	sim_run_on(LONG);
+	EXPECT(!is_not_ready);
+	EXPECT(!abort->done_at);
+	disk_release_oldest(0);
+	sim_run_on(JITTER);
+	EXPECT(is_not_ready && abort->done_at);
+}
+
 CASE(write_protection_waits_for_fenced_write)
 {
 	enum { HEADER = 4, CONTROL_PAGE = 12, SWP = 0x08 };
@@ -282,6 +327,25 @@ CASE(fenced_write_into_hole)
 		fail("a hole is reported where the fenced write will land");
 	EXPECT(!is_mapped(OTHER_BLOCK));
 	expect_to_wait("a read", send_read(third, 0, BLOCK, 1));
+}
+
+/* A READ with FUA takes the same kind of lock as a barrier. */
+CASE(locked_hole_stays_a_hole)
+{
+	struct request *read;
+
+	world.extents = true;
+	start((struct setup){ 0 });
+	disk_hold(0, 1U << IO_READ);
+	read = request_new(b, 0, 0x28, false, DISK_BLOCK);
+	read->cdb[1] = 0x08;
+	put_be32(read->cdb + 2, BLOCK);
+	put_be16(read->cdb + 7, 1);
+	request_send(read);
+	sim_run_on(JITTER);
+	EXPECT(!is_mapped(BLOCK));
+	disk_release_oldest(0);
+	expect_good(read);
 }
 
 /* The source is a hole and could be cloned, and neither would have to wait for a write. */
