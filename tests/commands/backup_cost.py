@@ -75,6 +75,24 @@ class Tables(OpenTest):
         self.backup()
         self.assert_restores(self.newest)
 
+    def lose_entry_of_successor(self, cache, whole_table=False):
+        """Retention must keep the only good version."""
+        self.clear_entry(self.middle, 4, whole_table)
+        if not cache:
+            self.file_of(self.first).with_suffix(".digests").unlink()
+        self.fails("damaged tables", "backup", "run", "job")
+        self.assertEqual([self.versions()[name] for name in (self.first, self.middle)], ["ok", "damaged"])
+        self.assert_restores(self.first)
+
+    def test_expiry_finds_a_lost_entry(self):
+        self.lose_entry_of_successor(cache=True)
+
+    def test_expiry_finds_a_lost_table(self):
+        self.lose_entry_of_successor(cache=True, whole_table=True)
+
+    def test_expiry_finds_a_lost_entry_without_the_cache(self):
+        self.lose_entry_of_successor(cache=False)
+
     def test_wrong_caches_are_ignored(self):
         def flip(path):
             data = bytearray(path.read_bytes())

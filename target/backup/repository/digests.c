@@ -3,8 +3,10 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
+#include "target/runtime/base/alloc.h"
 #include "target/runtime/base/json.h"
 #include "target/runtime/base/write_all.h"
 
@@ -72,6 +74,48 @@ bool digests_load(const struct versions *v, const json_t *version, const struct 
 		return false;
 	check.digest = digest_of_hashes(tables, n);
 	return version_matches(version, l->files, &check) && !chain_lacks_tables(l, tables);
+}
+
+/* Returns the digests of its tables, or NULL. Both they and `l` have to be released. */
+static block_hash *open_with_digests(const struct versions *v, const json_t *version,
+				     struct layers *l)
+{
+	block_hash *tables;
+
+	if (layers_open(l, v->dir, json_get_text(version, "name")))
+		return NULL;
+	tables = must_alloc(units_for(l->files->size, TABLE_BYTES), sizeof(*tables));
+	if (digests_load(v, version, l, tables))
+		return tables;
+	free(tables);
+	return NULL;
+}
+
+static bool table_has_digest(struct layers *l, uint64_t index, block_hash digest)
+{
+	return !layers_load(l, index) &&
+	       block_hash_equal(digest_of_blocks(l->blocks, TABLE_BLOCKS), digest);
+}
+
+bool digests_confirm_changes(const struct versions *v, const json_t *older, const json_t *newer)
+{
+	const uint64_t older_tables = units_for(json_get_int(older, "size"), TABLE_BYTES);
+	struct layers *l = must_alloc(1, sizeof(*l));
+	block_hash *was = open_with_digests(v, older, l), *is;
+	bool good;
+
+	layers_close(l);
+	is = open_with_digests(v, newer, l);
+	good = was && is;
+	for (uint64_t index = 0; good && index * TABLE_BYTES < l->files->size; index++)
+		if (index >= older_tables || !block_hash_equal(was[index], is[index]))
+			good = table_has_digest(l, index, is[index]) &&
+			       !link_progress(v->link, index * TABLE_BYTES, l->files->size);
+	layers_close(l);
+	free(l);
+	free(was);
+	free(is);
+	return good;
 }
 
 void digests_store(const struct versions *v, const char *name, const block_hash *tables,

@@ -8,7 +8,10 @@
  *	hashes		for each table, the hashes that the last run has seen. They are valid if
  *			their XOR is the table's digest
  *
- * So neither file needs a version or a sync, and each may be missing, outdated or damaged. Errors
+ * Both are arrays of block_hash in the order of the disk, without a header; another layout needs
+ * another file name.
+ *
+ * Neither file needs a version or a sync, and each may be missing, outdated or damaged. Errors
  * of their I/O only cost time, and are ignored. Functions block. One thread.
  */
 #ifndef TARGET_REPOSITORY_DIGESTS_H
@@ -24,6 +27,11 @@ block_hash digest_of_blocks(const struct layer_block *blocks, unsigned n);
  */
 bool digests_load(const struct versions *v, const json_t *version, const struct layers *l,
 		  block_hash *tables);
+/*
+ * Reads the tables in which `newer` differs from `older`. Returns whether they are good; false also
+ * if a cache is not valid.
+ */
+bool digests_confirm_changes(const struct versions *v, const json_t *older, const json_t *newer);
 void digests_store(const struct versions *v, const char *name, const block_hash *tables,
 		   uint64_t size);
 /* Makes the stored digests of VERSION_INCOMING those of this version. */
