@@ -1,8 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """A host overwrites its disk: the hold on the last clean version, its release, and the history."""
+import json
+import os
+import shutil
+
 from backup import WithVersion
-from backup_fixture import DAY, HOUR
+from backup_fixture import DAY, FIRST_NIGHT, HOUR, BackupTest, run
 from command import main
+from service import STORED
 
 
 class Rewrites(WithVersion):
@@ -79,10 +84,50 @@ class Rewrites(WithVersion):
         self.text("status", "--check")
         self.assertEqual(self.events("backup_released"), [f"version disk@{clean} is no longer held"])
 
+    def test_a_release_ends_the_series_of_warnings(self):
+        self.text("backup", "set", "job", "keep_last=99")
+        self.night(1)
+        self.backup("--release", f"disk@{self.encrypt()}")
+        clean = []
+        for _ in range(4):  # one more than can be held
+            self.night(1, after=9 * DAY)
+            clean.append(self.encrypt())
+        self.assertEqual(self.held(), [clean[0], *clean[2:]])
+
     def test_expired_versions_are_in_the_history(self):
         for _ in range(3):
             self.night(1)
         self.assertEqual(self.events("backup_expired"), [f"backup job job has deleted 1 expired version: disk@{self.first}"])
+
+
+class Stored(BackupTest):
+    """The members `rewritten` and `restored`, and the caches. HF_STORE=1 saves the fixture."""
+    ARCHIVE = STORED / "rewrites-1.tar.xz"
+
+    def contents(self):
+        manifests = [json.loads(path.read_text()) for path in sorted(self.repository.glob("disk/2*.json"))]
+        caches = [*sorted(self.repository.glob("disk/*.digests")), self.repository / "disk/hashes"]
+        return [(m["rewritten"], m["restored"], m["held"]) for m in manifests], {path.name: path.read_bytes() for path in caches}
+
+    def test_stored_formats(self):
+        self.random.randbytes = lambda length: self.random.getrandbits(32).to_bytes(4, "big") * (length // 4)  # for a small archive
+        self.add_job("manual=on", "keep_last=99")
+        for blocks in 20, 1, 20:
+            self.write(*range(blocks))
+            self.backup()
+        _, clean, encrypted = self.saved
+        self.restore_in_place(clean)
+        self.backup()
+        written = self.contents()
+        self.assertEqual(written[0][2:], [(FIRST_NIGHT + 3, False, [clean]), (0, True, [clean, encrypted])])
+        if os.getenv("HF_STORE") == "1":
+            run("tar", "-C", self.dir, "-cJf", self.ARCHIVE.resolve(), "backups/disk")
+        shutil.rmtree(self.repository)
+        run("tar", "-C", self.dir, "-xf", self.ARCHIVE)
+        self.assertEqual(self.contents(), written)
+        self.assertEqual(list(self.versions().values()), ["ok", "held", "held", "ok"])
+        self.assert_all_good()
+        self.assert_restores(clean)
 
 
 if __name__ == "__main__":
