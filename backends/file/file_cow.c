@@ -18,7 +18,7 @@ enum {
 	/* It also governs copy on write, for which XFS uses this size if a file has no hint. */
 	EXTENT_SIZE_HINT = 128 << 10,
 	EXTENTS = 256,	  /* for one FS_IOC_FIEMAP */
-	FEW_EXTENTS = 64, /* a reflink of these takes about 1 ms */
+	FEW_EXTENTS = 16, /* a reflink of these takes well under 1 ms */
 	INDEX_BYTES = 40, /* for each extent: XFS has records of 16 in half-full blocks */
 	/* Older headers lack STATX_DIO_READ_ALIGN of Linux 6.14, and its field. */
 	READ_ALIGN_MASK = 0x20000,

@@ -34,7 +34,7 @@ uint32_t file_reflink_align(int fd, bool *nocow);
  */
 int file_reflink(int from, uint64_t from_off, int to, uint64_t off, uint64_t len);
 /*
- * Returns the length of a start of [off, off + len) that has at most 64 extents; 0 if that is not
+ * Returns the length of a start of [off, off + len) that has at most 16 extents; 0 if that is not
  * known. May block. Any thread.
  */
 uint64_t file_few_extents(int fd, uint64_t off, uint64_t len);

@@ -94,7 +94,7 @@ class Steps(CostTest):
 
     def test_many_extents_take_short_steps(self):
         self.scatter()
-        self.assertLessEqual(max(self.reflinks()), 64 * M)
+        self.assertLessEqual(max(self.reflinks()), 16 * M)
 
 
 class Reclaim(CostTest):
