@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """What runs, temporary LUNs and restores cost, in bytes that are read; and that the caches hide no damage."""
+import json
 import os
 import pathlib
 import re
+import struct
+import subprocess
 
-from backup_fixture import BLOCK, DAY, M, PAGE, SCRUB_DAYS, BackupTest, OnDevice
+from backup_fixture import BLOCK, DAY, M, PAGE, SCRUB_DAYS, BackupTest, OnDevice, frame
 from backup_open import MEDIUM_ERROR, TABLE, OpenTest
-from command import main
+from command import PROGRAMS, main
+from injector import FAIL, Injector
 
 TABLE_BLOCKS, TABLE_SIZE = TABLE // BLOCK, 3 * BLOCK
 
@@ -72,6 +76,12 @@ class Tables(OpenTest):
         self.write(self.BLOCKS[5] + 1)
         self.fails("damaged", "backup", "run", "job")
         self.assertEqual(self.versions()[self.newest], "damaged")
+        self.backup()
+        self.assert_restores(self.newest)
+
+    def test_a_run_finds_a_missing_table_at_once(self):
+        self.text("backup", "set", "job", "keep_last=99")
+        self.clear_entry(self.first, self.BLOCKS[5], whole_table=True)
         self.backup()
         self.assert_restores(self.newest)
 
@@ -183,6 +193,42 @@ class RestoreFile(Restore):
         self.text("lun", "offline", "--force", "disk")
         os.truncate(self.disk, 20 * BLOCK + 100)
         self.restore()
+
+    def test_an_entry_that_is_lost_after_the_comparison(self):
+        def answer():
+            """The next frame that is no progress report."""
+            while True:
+                kind, length = struct.unpack(">3xcI16x", server.stdout.read(24))
+                if kind != b"P":
+                    return kind, server.stdout.read(length)
+
+        requests = [{"op": "hello", "protocol": 1, "directory": str(self.repository)},
+                    {"op": "compare", "lun": "disk", "version": self.newest}]
+        command = PROGRAMS / "holdfast", "backup", "serve", self.repository
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as server:
+            os.write(server.stdin.fileno(), b"".join(frame(b"J", json.dumps(request).encode()) for request in requests) + frame(b"H"))
+            self.assertEqual([answer() for _ in range(3)][-1], (b"J", b"{}"))
+            OpenTest.clear_entry(self, self.newest, 0)
+            os.write(server.stdin.fileno(), frame(b"J", b"{}"))
+            self.assertIn(b"this version is damaged", answer()[1])
+
+
+class ReadError(BackupTest):
+    def preload(self):
+        self.injector = Injector(self.dir / "faults")
+        library, control = self.injector.environment
+        return [f"{super().preload()[0]}:{library.partition('=')[2]}", control]
+
+    def test_an_unreadable_block_is_overwritten(self):
+        self.write(50)
+        self.add_job("manual=on")
+        self.backup()
+        self.write(3)
+        self.text("lun", "offline", "--force", "disk")
+        self.injector.arm(FAIL, 1, "pread disk.img")
+        self.text("backup", "restore", "--force", "--no-snapshot", "job", "disk")
+        self.assertTrue(self.injector.hit())
+        self.assert_data(self.disk, self.saved[self.newest])
 
 
 class RestoreDevice(OnDevice, Restore):

@@ -53,6 +53,14 @@ class Rewrites(WithVersion):
         self.crash()
         self.assertEqual((self.night(*range(40)), self.held()), ([], []))
 
+    def test_a_log_disk_that_is_replaced(self):
+        self.night(*range(40))
+        last = self.newest
+        self.log_out()
+        self.replace_data(b"partition table")
+        self.backup()
+        self.assertEqual(self.held(), [last])
+
     def test_a_routine_ends(self):
         self.night(*range(40))
         self.night(1, after=9 * DAY)
