@@ -12,6 +12,7 @@
 /* For a case, before server_start(): all disks are on one drive, with room for so many commands. */
 void drives_set_window(unsigned commands);
 uint64_t drives_id(unsigned lun); /* for backend.drive */
+uint64_t drives_longest_ns(void); /* of the latencies that windows were told */
 
 /* In place of the daemon's functions. */
 struct drive *sim_drive_find(uint64_t id);

@@ -35,6 +35,8 @@ struct tracker;
 enum {
 	CAPTURE_STALL_MS = 2000, /* writes wait for the capture's file, which takes nothing */
 	CAPTURE_WAIT_MS = 10000, /* one unit of a write waits, even with progress */
+	/* The same while the LU's own drive is the cause. Linux aborts a command after 30 s. */
+	CAPTURE_DRIVE_WAIT_MS = 25000,
 	/* The same for a whole UNMAP or zeroing, with its repeats. Linux gives up after 180 s. */
 	CAPTURE_UNMAP_MS = 150000,
 	CAPTURE_HANG_MS = 120000, /* no write waits, and no request of the capture ends */

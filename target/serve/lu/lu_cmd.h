@@ -133,6 +133,7 @@ struct lu_cmd {
 	unsigned refs;	       /* the owner frees the memory with the last one */
 	enum lu_cmd_state state;
 	struct cds_list_head wait; /* a list where it waits: the view's, or one of its owner's */
+	uint64_t hooked_ns;	   /* since when its unit has waited for the write hook; or 0 */
 	bool dead;		   /* aborted: no further unit begins */
 	bool through;	     /* has FUA only because home does not know yet that its nexus writes */
 	bool barred;	     /* its IO_EXTENT covers blocks that have a barrier */
