@@ -195,6 +195,7 @@ struct drive_state drive_state(struct drive *d, uint64_t now)
 	state.backlog_ms = UINT64_MAX;
 	if (d->window.steady.rate > 0)
 		state.backlog_ms = (uint64_t)((double)d->wanted / d->window.steady.rate / MS);
+	state.has_waiters = d->wanted > d->running;
 	state.saturated =
 		was_held_lately(d, now) && d->held_ns >= d->held_since_ns + DRIVE_SATURATED_MS * MS;
 	pthread_mutex_unlock(&d->lock);

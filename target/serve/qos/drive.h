@@ -77,6 +77,7 @@ void drive_measure(struct drive *d, uint64_t len, uint64_t latency_ns, uint64_t 
 struct drive_state {
 	uint64_t window;     /* the one that is kept, without probes; 0: none */
 	uint64_t backlog_ms; /* to do all that is wanted; UINT64_MAX: not known */
+	bool has_waiters;    /* requests wait for the window now */
 	bool saturated;	     /* it works, but has been getting more than it can do */
 };
 struct drive_state drive_state(struct drive *d, uint64_t now);
