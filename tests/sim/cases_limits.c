@@ -479,6 +479,36 @@ CASE(heartbeat_does_not_pass_a_write_to_its_block)
 	EXPECT(disk_block(0, 8ULL * 20)[0] == 0x33);
 }
 
+/* Only reads cover the area of a lease. */
+CASE(long_write_near_a_heartbeat_waits_its_turn)
+{
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	expect_good(send_write(a, 0, LEASE_BLOCK, 1, 0x33));
+	sim_run_on(SEC);
+	queue_writes(a, 40);
+	expect_good(send_write(a, 0, LEASE_BLOCK + 8, 64, 0x44));
+	EXPECT(queued[38]->done_at);
+}
+
+/* They would get TASK SET FULL at 20 s. The 105 writes take 10.5 s by themselves. */
+CASE(heartbeats_do_not_pass_old_commands)
+{
+	struct client *a;
+
+	server_start((struct setup){ "limits: {commands: 256}", { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	queue_writes(a, 105);
+	while (!queued[104]->done_at) {
+		send_read(a, 0, LEASE_BLOCK, 1);
+		sim_run_on(2 * SLOT);
+	}
+	for (unsigned i = 0; i < 105; i++)
+		expect_good(queued[i]);
+}
+
 /* Eight at a time repeat one block, for as long as the 40 writes wait. */
 CASE(false_heartbeats_keep_the_limit_and_starve_nobody)
 {

@@ -6,6 +6,7 @@
 #include "target/serve/lu/quiesce.h"
 #include "target/serve/manage/daemon_state.h"
 #include "target/serve/snapshot/pause.h"
+#include "target/serve/snapshot/provider.h"
 #include "tests/sim/cases.h"
 #include "tests/sim/snapshots.h"
 
@@ -75,6 +76,30 @@ CASE(snapshot_spares_the_quick_luns_of_a_group)
 	disk_hold(1, 0);
 	expect_complete(s);
 	expect_time("the pause", s->progress.pause_us * US, 6750 * MS, 6750 * MS + 2 * JITTER);
+}
+
+CASE(cancel_ends_the_pause_of_a_snapshot)
+{
+	struct shot *s;
+
+	start_with_writes(QUEUED);
+	s = shot_begin(LUN0, false);
+	end_writes(2, 500 * MS);
+	snapshot_jobs_cancel_all();
+	sim_run_on(SLICES);
+	EXPECT(!served()->lus[0]->quiesces && !shot_wait(s));
+}
+
+/* A buffered LUN would otherwise hold all hosts until its dirty data is below the limit. */
+CASE(snapshot_hurries_the_writes_that_it_waits_for)
+{
+	struct shot *s;
+
+	start_with_writes(1);
+	s = shot_begin(LUN0, false);
+	sim_run_on(SLICES);
+	EXPECT(disk_hurries(0));
+	expect_complete(s);
 }
 
 /* Each would wait for the other's hold. */

@@ -5,12 +5,17 @@
 
 enum { SEEDS_OF_A_KIND = 2000000, COMMAND = WINDOW_COMMAND + 4096, TINY_COMMANDS = 6 };
 
-static unsigned case_commands;
+static unsigned case_commands, case_iops;
 static uint64_t longest_ns;
 
 void drives_set_window(unsigned commands)
 {
 	case_commands = commands;
+}
+
+void drives_set_iops(unsigned iops)
+{
+	case_iops = iops;
 }
 
 uint64_t drives_id(unsigned lun)
@@ -37,6 +42,8 @@ struct drive *sim_drive_find(uint64_t id)
 void sim_drive_window_note(struct drive_window *w, uint64_t cost, uint64_t latency_ns, uint64_t now,
 			   struct window_load load)
 {
+	if (case_iops)
+		w->steady.rate = (double)case_iops * COMMAND / SEC;
 	if (latency_ns > longest_ns)
 		longest_ns = latency_ns;
 	if (!world.directed && rnd_chance(w->size ? 20 : 200))

@@ -11,6 +11,8 @@
 
 /* For a case, before server_start(): all disks are on one drive, with room for so many commands. */
 void drives_set_window(unsigned commands);
+/* Likewise: its window has measured this speed. */
+void drives_set_iops(unsigned iops);
 uint64_t drives_id(unsigned lun); /* for backend.drive */
 uint64_t drives_longest_ns(void); /* of the latencies that windows were told */
 
