@@ -45,7 +45,7 @@ enum {
 	 * as mapped without looking: finding the end of fragmented data is slow.
 	 */
 	IO_F_HOLE = 16,
-	/* The caller already limits how much the drive gets. A second limit would leave it idle. */
+	/* The caller already limits how much the drive gets; see runtime/io/bulk_window.h. */
 	IO_F_IN_WINDOW = 32,
 };
 
