@@ -132,6 +132,14 @@ static void command_begin(struct command *c)
 	host_serve(h);
 }
 
+static void command_leave(struct command *c)
+{
+	if (c->in_flow)
+		drive_leave(w.drive, &c->host->flow, &c->request, w.now);
+	c->in_flow = false;
+	host_serve(c->host);
+}
+
 static void command_end(struct command *c)
 {
 	struct host *h = c->host;
@@ -139,9 +147,7 @@ static void command_end(struct command *c)
 	h->done++;
 	h->longest_ns = max_u64(h->longest_ns, w.now - c->began_ns);
 	w.bytes += h->len;
-	if (c->in_flow)
-		drive_leave(w.drive, &h->flow, &c->request, w.now);
-	host_serve(h);
+	command_leave(c);
 	command_begin(c);
 }
 
@@ -168,6 +174,7 @@ static void disk_end(unsigned disk)
 		command_end(c);
 		return;
 	}
+	command_leave(c);
 	fifo_put(&w.to_flush, c);
 	flush_begin();
 }
@@ -317,6 +324,22 @@ static void test_quiet_host_is_on_time(void)
 	expect_within("cache hits", quiet_host_seconds(cached, 8, 4 * KIB), 0, 0.1);
 }
 
+/* A fence waits for the host's request in the drive, which takes 0.32 s without a probe. */
+static void test_useless_probes_are_rare(void)
+{
+	unsigned deep_seconds = 0;
+
+	world_begin(one_disk);
+	add_hosts(64, 32, 4 * KIB);
+	run(20 * SEC);
+	for (unsigned i = 0; i < 300; i++) {
+		run(SEC);
+		deep_seconds += w.most_in_drive > 70;
+	}
+	expect_within("seconds of 300 with a longer queue", deep_seconds, 1, 15);
+	world_end();
+}
+
 /* ---- shares --------------------------------------------------------------------------------- */
 
 static void test_equal_hosts_get_equal_shares(void)
@@ -369,6 +392,30 @@ static void test_hung_request_does_not_block_its_flow(void)
 	drive_leave(d, &flow, &second, overdue);
 	drive_leave(d, &flow, &third, overdue);
 	drive_put(d);
+}
+
+static void test_hung_lun_leaves_the_drive_to_others(void)
+{
+	enum { FLOWS = 64, DEPTH = 32 };
+	static struct drive_request hung[FLOWS][DEPTH];
+	static struct drive_flow flows[FLOWS];
+	double before;
+
+	world_begin(twelve_disks);
+	add_hosts(4, 32, 256 * KIB);
+	run(15 * SEC);
+	before = run(15 * SEC);
+	for (unsigned i = 0; i < FLOWS; i++) {
+		for (unsigned k = 0; k < DEPTH; k++)
+			drive_enter(w.drive, &flows[i], &hung[i][k], 4 * KIB);
+		CU_ASSERT(drive_admit(w.drive, &flows[i], &hung[i][0], w.now));
+	}
+	expect_within("throughput at first", run(5 * SEC) / before, 0.5, 1.05);
+	expect_within("throughput then", run(15 * SEC) / before, 0.95, 1.05);
+	for (unsigned i = 0; i < FLOWS; i++)
+		for (unsigned k = 0; k < DEPTH; k++)
+			drive_leave(w.drive, &flows[i], &hung[i][k], w.now);
+	world_end();
 }
 
 /* Each host waits 1.3 s for its one request. These must not be taken for hung. */
@@ -515,8 +562,10 @@ static void test_bursts_and_hangs_are_no_saturation(void)
 }
 
 UNIT_MAIN("drive_window", UNIT(test_throughput_is_kept), UNIT(test_quiet_host_is_on_time),
-	  UNIT(test_equal_hosts_get_equal_shares), UNIT(test_deep_queue_takes_a_limited_share),
+	  UNIT(test_useless_probes_are_rare), UNIT(test_equal_hosts_get_equal_shares),
+	  UNIT(test_deep_queue_takes_a_limited_share),
 	  UNIT(test_hung_request_does_not_block_its_flow),
+	  UNIT(test_hung_lun_leaves_the_drive_to_others),
 	  UNIT(test_slow_requests_do_not_inflate_the_window), UNIT(test_job_takes_its_share),
 	  UNIT(test_fast_drive_gets_no_window), UNIT(test_drive_that_becomes_fast_loses_its_window),
 	  UNIT(test_one_pause_does_not_cut_the_window),

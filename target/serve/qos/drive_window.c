@@ -20,7 +20,7 @@ enum {
 	DOUBLING_MS = 2000, /* so much more latency has to double the throughput */
 	GAIN_ENOUGH_PERCENT = 40,
 	PROBE_INTERVAL_MAX = 8,	    /* rounds */
-	PROBE_INTERVAL_COSTLY = 64, /* after a probe that has only cost throughput */
+	PROBE_INTERVAL_COSTLY = 64, /* after a probe that has had only a cost */
 	PROBE_STEP_MAX = 8,
 	FAST_IOPS = 50000,
 	FAST_LATENCY_MS = 2,
@@ -158,10 +158,27 @@ static bool probe_wins(const struct drive_window *w, const struct window_result 
 	return !is_worth_its_latency(&w->steady, result);
 }
 
+/* The drive has so much work that more only makes everybody wait longer. */
+static bool has_only_cost_latency(const struct drive_window *w, const struct window_result *result,
+				  struct window_load load)
+{
+	const bool is_smallest = w->steady.size <= load.smallest;
+
+	return is_smallest && w->steady.latency_ns > FIRST_WINDOW_MS * MS &&
+	       result->rate < 1.03 * w->steady.rate;
+}
+
+static bool has_only_cost_throughput(const struct drive_window *w,
+				     const struct window_result *result)
+{
+	return !w->steady.held && result->rate < 0.8 * w->steady.rate;
+}
+
 static void probe_revert(struct drive_window *w, const struct window_result *result,
 			 struct window_load load)
 {
-	const bool costly = !w->probe_up && !w->steady.held && result->rate < 0.8 * w->steady.rate;
+	const bool costly = w->probe_up ? has_only_cost_latency(w, result, load)
+					: has_only_cost_throughput(w, result);
 
 	w->probe_up = !w->probe_up;
 	w->rounds_to_probe = costly ? PROBE_INTERVAL_COSTLY : w->probe_interval;
