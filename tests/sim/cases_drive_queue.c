@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Commands that wait for the window of their drive (lu/drive_queue.h). */
+#include <string.h>
+
 #include "scsi/io.h"
+#include "target/serve/lu/drive_queue.h"
 #include "tests/sim/cases.h"
 #include "tests/sim/drives.h"
 
@@ -115,6 +118,28 @@ CASE(lease_renewal_passes_its_hosts_drive_queue)
 	expect_good(reads[LAST]);
 }
 
+static struct request *send_write_with_fua(struct client *c, uint8_t lba)
+{
+	const uint8_t write_10[] = { 0x2a, 0x08, [5] = lba, [8] = BLOCKS };
+	struct request *r = request_new(c, 0, write_10[0], true, BLOCKS * DISK_BLOCK);
+
+	memcpy(r->cdb, write_10, sizeof(write_10));
+	memset(r->data, 7, r->len);
+	return request_send(r);
+}
+
+CASE(write_that_waits_for_a_flush_leaves_the_window)
+{
+	struct client *other, *c = start_holding(&other);
+
+	disk_hold(0, 1U << IO_FLUSH);
+	for (unsigned i = 0; i < DEPTH; i++)
+		writes[i] = send_write_with_fua(c, (uint8_t)(i * BLOCKS));
+	sim_run_on(DEPTH * JITTER);
+	EXPECT(data_of(LAST) == 7 && !(writes[0]->done_at && writes[1]->done_at));
+	expect_writes(DEPTH);
+}
+
 CASE(short_write_does_not_overtake_in_the_drive_queue)
 {
 	struct client *other, *c = start_waiting(&other);
@@ -199,6 +224,50 @@ CASE(newer_data_wins_over_the_drive_queue)
 	expect_writes(LAST);
 	expect_count("status of the stale write", request_wait(writes[LAST]), SAM_BUSY, SAM_BUSY);
 	EXPECT(data_of(LAST) == 9);
+}
+
+/* As in an upgrade, on a drive that needs 100 ms for each write. */
+static void shorten_queues(unsigned limit_ms, uint64_t before_ns)
+{
+	for (unsigned i = 0; i < reactor_count(); i++) {
+		struct lu_view *p = &reload_lu(0)->views[i];
+		struct lun_gate *g;
+
+		if (!p->drive)
+			continue;
+		p->drive->window.steady.rate = (double)WINDOW_COMMAND / (100 * MS);
+		reactor_enter(reactor_at(i));
+		cds_list_for_each_entry(g, &p->gates, link)
+			drive_queue_shorten(g, limit_ms, before_ns);
+		reactor_leave();
+		reactor_poke(reactor_at(i), sim_now);
+	}
+	sim_run_on(JITTER);
+}
+
+/* The upgrade waits for all commands that had arrived, also for one whose data came later. */
+CASE(upgrade_refuses_only_old_commands_of_a_long_drive_queue)
+{
+	struct client *other, *c = start_waiting(&other);
+	struct request *late_data, *newer;
+	uint64_t began_ns;
+
+	c->withholds_data = true;
+	late_data = send_write(c, 0, 1000, BLOCKS, 1);
+	c->withholds_data = false;
+	sim_run_on(JITTER);
+	began_ns = reactor_now();
+	sim_run_on(JITTER);
+	request_send_data(late_data);
+	newer = send_write(c, 0, 2000, BLOCKS, 1);
+	sim_run_on(JITTER);
+	shorten_queues(1100, began_ns);
+	EXPECT(!writes[LAST]->done_at && !late_data->done_at);
+	shorten_queues(900, began_ns);
+	EXPECT(writes[LAST]->done_at && writes[LAST]->status == SAM_BUSY);
+	EXPECT(late_data->done_at && late_data->status == SAM_BUSY);
+	expect_writes(WINDOW);
+	expect_good(newer);
 }
 
 /* As on a bad sector, or on one of Ceph's OSDs. */

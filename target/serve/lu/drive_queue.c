@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "target/runtime/base/mutate.h"
+#include "target/serve/lu/runner.h"
 #include "target/serve/qos/heartbeat.h"
 
 /* Tiny commands are heartbeats, leases and labels. Longer heartbeats show by their addresses. */
@@ -273,9 +274,10 @@ void drive_queue_recheck(struct lu_view *p)
 	}
 }
 
-static bool has_waited_since(struct lu_cmd *c, uint64_t before_ns)
+static bool came_before(struct lu_cmd *c, uint64_t before_ns)
 {
-	if (c->queued_ns > before_ns)
+	/* A write gets here only when it has a buffer and its data, which may be much later. */
+	if (runner_of(c)->came_ns > before_ns)
 		return false;
 	/* Hosts would answer TASK SET FULL with a lower queue depth, for minutes. */
 	scsi_status(&c->scsi, SAM_BUSY);
@@ -284,6 +286,6 @@ static bool has_waited_since(struct lu_cmd *c, uint64_t before_ns)
 
 void drive_queue_shorten(struct lun_gate *g, unsigned limit_ms, uint64_t before_ns)
 {
-	if (g->drive_waiters && drive_state(g->view->drive, reactor_now()).backlog_ms > limit_ms)
-		end_waiters(g, has_waited_since, before_ns);
+	if (g->drive_waiters && drive_state(g->view->drive, reactor_now()).backlog_ms >= limit_ms)
+		end_waiters(g, came_before, before_ns);
 }

@@ -5,7 +5,7 @@
  *
  * In each direction, a gate has flows for three classes of length, and one for heartbeats
  * (qos/heartbeat.h). So these do not wait behind their own host's load. A command keeps its place
- * in the window until it ends.
+ * in the window until it ends, or only waits for a flush.
  *
  * A waiting command has no range and no unit, and a read has no buffer. So neither a fence nor a
  * quiesce waits for it, and an abort ends it at once. A waiting write is announced to order/.
@@ -41,7 +41,7 @@ static inline bool drive_queue_holds(struct lu_cmd *c, const struct drive_queue_
 
 	return d && (drive_has_window(d) || g->drive_waiters) && drive_queue_enter(c, ops);
 }
-/* c has a flow, and has ended or is over for its initiator. */
+/* c has a flow, and has ended, is over for its initiator, or begins a flush. */
 void drive_queue_leave(struct lu_cmd *c);
 
 void drive_queue_measure(struct lu_cmd *c, uint64_t latency_ns);
@@ -63,8 +63,8 @@ static inline uint64_t drive_queue_waited_ns(const struct lu_cmd *c)
 /* The gates of p have a new value: ends the waiting commands that it does not allow. */
 void drive_queue_recheck(struct lu_view *p);
 /*
- * For a handover. If the drive needs more than limit_ms for its queue, the gate's commands that
- * wait since before_ns or earlier end with BUSY.
+ * For a handover. If the drive needs limit_ms or more for its queue, the gate's waiting commands
+ * that arrived at before_ns or earlier end with BUSY.
  */
 void drive_queue_shorten(struct lun_gate *g, unsigned limit_ms, uint64_t before_ns);
 
