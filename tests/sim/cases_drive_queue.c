@@ -211,6 +211,42 @@ CASE(fence_on_hung_drive_empties_its_queue)
 		EXPECT((data_of(i) != 0) == (i < WINDOW));
 }
 
+CASE(head_of_queue_passes_the_drive_queue)
+{
+	struct client *other, *c = start_waiting(&other);
+	const uint8_t write_10[] = { 0x2a, [5] = 200, [8] = BLOCKS };
+	struct request *r = request_new(c, 0, write_10[0], true, BLOCKS * DISK_BLOCK);
+
+	memcpy(r->cdb, write_10, sizeof(write_10));
+	r->head_of_queue = true;
+	request_send(r);
+	sim_run_on(JITTER);
+	disk_release_newest(0);
+	sim_run_on(JITTER);
+	EXPECT(r->done_at && r->status == SAM_GOOD);
+	expect_writes(DEPTH);
+}
+
+CASE(exclusive_reservation_ends_reads_in_the_drive_queue)
+{
+	enum { RESERVE_6 = 0x16 };
+	struct request *reads[DEPTH], *reserve;
+	struct client *c, *other;
+
+	drives_set_window(WINDOW);
+	server_start((struct setup){ 0 });
+	c = client_login("a", 1, 1);
+	other = client_login("b", 1, 1);
+	disk_hold(0, 1U << IO_READ);
+	for (unsigned i = 0; i < DEPTH; i++)
+		reads[i] = send_read(c, 0, i * BLOCKS, BLOCKS);
+	sim_run_on(JITTER);
+	reserve = request_send(request_new(other, 0, RESERVE_6, false, 0));
+	expect_good(reserve);
+	disk_hold(0, 0);
+	expect_count("status of a waiting read", request_wait(reads[LAST]), SAM_BUSY, SAM_BUSY);
+}
+
 CASE(newer_data_wins_over_the_drive_queue)
 {
 	struct client *other;
@@ -254,8 +290,8 @@ CASE(upgrade_refuses_only_old_commands_of_a_long_drive_queue)
 
 	c->withholds_data = true;
 	late_data = send_write(c, 0, 1000, BLOCKS, 1);
-	c->withholds_data = false;
 	sim_run_on(JITTER);
+	c->withholds_data = false;
 	began_ns = reactor_now();
 	sim_run_on(JITTER);
 	request_send_data(late_data);
