@@ -173,7 +173,9 @@ class Adding(LabelTest):
         self.text("lun", "remove", "--force", "new")
         run("wipefs", "-qaf", self.first)
         self.assertIn("is not empty", self.refused(1, "refused", "lun", "add", "kvm", "new", f"path={self.first}"))
-        self.add(self.first, "--erase", name="other", number=8)
+        NUMBERS["other"] = 8
+        added = self.holdfast("lun", "add", "kvm/8", "other", f"path={self.first}", "--erase")
+        self.assertEqual((added.status, "not served" in added.out + added.err), (0, False), added)
         self.assertEqual([self.host_reads("other", at) for at in (0, SIZE - 512)], [0, 0])
 
     def test_data_in_the_last_margin(self):
