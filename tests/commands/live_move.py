@@ -377,12 +377,14 @@ class Devices(LiveTest):
     def test_files_and_devices_in_any_combination(self):
         bare, larger, labelled = self.drives.paths
         pathlib.Path(larger).write_bytes(b"\7" * 6 * M)
+        size = self.SIZE
         for place, offset in (bare, 0), (larger, 0), (labelled, 16 * M), (f"{self.new}/second.img", 0):
             with self.writing():
                 self.recover(f"second={place}", *["second=overwrite"] * (place == larger))
             lun, = self.result["luns"]
             self.assertEqual((lun["stays_online"], lun.get("data_offset", 0), self.states()), (True, offset, ["ready"] * 3))
-            size = self.luns()["second"]["size"]
+            before, size = size, self.luns()["second"]["size"]
+            self.assertEqual("second grows to" in str(self.result["notes"]), size > before, place)
             self.assertTrue(self.stored("second").read_bytes()[offset:offset + size] == self.expected.ljust(size, b"\0"), place)
         self.assertLess((self.new / "second.img").stat().st_blocks * 512, 2 * self.SIZE)
         self.assert_restored([2, 2, 2])

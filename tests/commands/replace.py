@@ -98,6 +98,13 @@ class Files(ReplaceTest):
         self.assertEqual(self.recover(f"disk={self.data}/other.img", "--hosts-restarted"), "restored")
         self.assert_restored([1, 2, 2])
 
+    def test_a_place_that_a_reboot_empties(self):
+        self.mount(pathlib.Path("/dev/shm"), "8M")
+        self.is_refused("is in memory, so disk would be lost", "disk=/dev/shm/disk.img")
+        self.assertEqual(self.recover("disk=/dev/shm/disk.img", "--force"), "moved")
+        added = self.holdfast("lun", "add", "kvm", "new", "path=/dev/shm/new.img", "size=1M")
+        self.assertIn("LUN new will be in memory", added.out + added.err)
+
     def test_the_restore_finds_damage(self):
         self.text("backup", "run", "job")
         self.restart_without("disk.img")

@@ -20,6 +20,12 @@ bool storage_answers(const char *path);
 bool storage_is_proposed(const char *dir);
 
 /*
+ * Whether a file at path, which need not exist, is in the system's own tmpfs, such as /tmp, while
+ * the state of c survives a reboot. A tmpfs that somebody has mounted elsewhere is meant as such.
+ */
+bool storage_is_scratch(const struct config *c, const char *path);
+
+/*
  * Appends to `warnings` what speaks against `size` bytes of disks at path: a device, a file, or a
  * directory of new files. The last two need not exist. subject: such as "LUN csv1".
  */

@@ -4,10 +4,12 @@
 #include "target/config/config_backup.h"
 #include "target/config/config_look.h"
 #include "target/config/config_text.h"
+#include "target/runtime/base/size_text.h"
 #include "target/state/device_id.h"
 #include "target/state/mark.h"
 #include "target/state/saved.h"
 #include "target/tools/init/devices.h"
+#include "target/tools/init/storage.h"
 #include "target/tools/recover/replace_steps.h"
 
 static bool is_below(const char *path, const char *dir)
@@ -82,6 +84,18 @@ static bool is_empty_device(const struct recover *r, const char *path, const str
 			       device_label_offset(path) ? 0 : label_choose_offset(&f->dev, 0), v);
 }
 
+/* It cannot be undone by a move back. */
+static void note_growth(struct recover *r, const json_t *lun, uint64_t device_size)
+{
+	const uint64_t offset = json_get_int(lun, "data_offset");
+	const uint64_t size = offset ? label_capacity(device_size, offset) : device_size;
+	char text[32];
+
+	if (size > json_get_int(lun, "size"))
+		recover_note(r, "%s grows to %s, because it takes the whole device",
+			     json_get_text(lun, "name"), size_text(size, text, sizeof(text)));
+}
+
 static void judge_device(struct recover *r, json_t *lun, struct config_lun *l, dev_t dev)
 {
 	const char *path = json_get_text(lun, "path"), *name = l->name;
@@ -113,8 +127,10 @@ static void judge_device(struct recover *r, json_t *lun, struct config_lun *l, d
 	if (f.block > l->block_size)
 		recover_obstacle(r, "%s has sectors of %u bytes, but %s has blocks of %u", path,
 				 f.block, name, l->block_size);
-	if (usable)
+	if (usable) {
 		recover_plan_label(r, lun, &f.dev);
+		note_growth(r, lun, f.dev.size);
+	}
 	if (recover_io(r, device_id_read(dev, &id), "identify", path))
 		json_put_string(lun, "device", id.text);
 	if (*v.path)
@@ -201,6 +217,11 @@ static void note_poor_place(struct recover *r, const json_t *lun)
 	const char *name = json_get_text(lun, "name"), *source = json_get_text(lun, "source");
 	json_t *backups = *source == '/' ? replace_mount_of(PATH_IN(source, name)) : NULL;
 
+	if (storage_is_scratch(r->old, json_get_text(lun, "path")))
+		recover_doubt(r,
+			      "%s is in memory, so %s would be lost at the next reboot" USAGE
+			      ". Choose a place on a drive; --force accepts that loss",
+			      json_get_text(lun, "path"), name);
 	if (member_is(lun, "mount", "/"))
 		recover_note(r, "%s goes to the root file system, which hosts could fill", name);
 	if (json_equal(backups, json_object_get(lun, "mount")))
