@@ -139,6 +139,44 @@ class Tgtd(Server):
         return ()
 
 
+class Move(Server):
+    """LUN 1 is full of data, and can move to `destination`, which is on a second drive of the same model."""
+    SIZE, drives = 128 * M, ()
+
+    def paths(self):
+        self.drives = [ModelDrive(self, name, 2 * self.SIZE + 12 * M, full=name == "old") for name in ("old", "new")]
+        self.destination = self.drives[1].partition(1, 12 * M, self.SIZE)
+        return [self.drives[0].partition(1, 12 * M, self.SIZE)]
+
+    def set_speed(self, model):
+        for drive in self.drives:
+            drive.set_speed(model)
+
+    def figures(self, load, duration):
+        """The hosts' commands are counted from the start of the command to its end."""
+        def commands_per_s(action, *arguments):
+            before = crowd.total("commands")
+            took = seconds(action, *arguments)
+            return (crowd.total("commands") - before) / took, took
+
+        def move():
+            result["IOPS during the move"], took = commands_per_s(self.text, *line, "--plan", plan)
+            result["the copy, MB/s"] = self.SIZE / took / 1e6
+        line = "storage", "replace", f"disk1={self.destination}", "disk1=overwrite"
+        soon(lambda: self.json("status")["config_copy"]["current"])
+        plan = self.json(*line, "--dry-run")["id"]
+        self.set_speed(self.store)
+        crowd = Crowd(self, self.SIZE, load)
+        time.sleep(duration)
+        result = {"IOPS before": commands_per_s(time.sleep, duration)[0]}
+        result["longest pause before, s"] = crowd.longest_pause(lambda: time.sleep(duration))
+        result["longest pause of the move, s"] = crowd.longest_pause(move)
+        result["share of the IOPS, %"] = 100 * result["IOPS during the move"] / result["IOPS before"]
+        self.assertEqual((crowd.total("errors"), crowd.total("logins")), (0, load.hosts))
+        self.assertEqual(self.luns()["disk1"]["backing_store"], str(self.destination))
+        return result
+
+
 class QuietHost:
     """It holds the reservation of LUN 1."""
 
@@ -251,6 +289,23 @@ class Figures(CommandTest):
     def test_two_luns(self):
         self.compare(ONE_DISK, Load(8), Load(8, lun=2))
 
+    def move(self, store, load):
+        """Only this build moves a disk that is served."""
+        with Move(store) as server:
+            self.report({"new": server.figures(load, self.SECONDS)})
+
+    def test_move_busy_array(self):
+        self.move(RAID, Load(16, size=8192, percent_writes=30))
+
+    def test_move_quiet_array(self):
+        self.move(RAID, Load(4, depth=1, size=8192, percent_writes=70))
+
+    def test_move_one_disk(self):
+        self.move(ONE_DISK, Load(2, depth=1, size=8192, percent_writes=30))
+
+    def test_move_busy_disk(self):
+        self.move(ONE_DISK, Load(8, size=8192, percent_writes=30))
+
     def test_real_disk(self):
         self.compare(REAL_DISK, Load(16, size=M), deadlines=True)
 
@@ -262,7 +317,7 @@ class Figures(CommandTest):
 
 class Smoke(Figures):
     SECONDS = 0.05
-    test_real_disk = test_ceph = None
+    test_real_disk = test_ceph = test_move_busy_array = test_move_quiet_array = test_move_busy_disk = None
 
     def setUp(self):
         self.need_mounts()

@@ -73,7 +73,9 @@ static struct lu_choice choose(const void *plan, unsigned index)
 {
 	const struct plan_lun *l = &((const struct plan *)plan)->luns[index];
 
-	return (struct lu_choice){ .keep = l->keep, .size = l->open_size };
+	return (struct lu_choice){ .keep = l->keep,
+				   .size = l->open_size,
+				   .drive_window = l->drive_window };
 }
 
 struct served *apply_prepare(const struct plan *p, struct config *cfg)

@@ -13,8 +13,9 @@
  * These never wait: commands of a witness, HEAD OF QUEUE, commands that hold a range lock, the
  * pieces of a copy, which has a deadline, and units other than reads and writes.
  *
- * A view learns of its drive at its first slow unit, or when a gate opens. Without a drive, or
- * while that has no window, a command pays only for the inline checks here.
+ * A view learns of its drive at its first slow unit, when a gate opens, or when the LU becomes
+ * ready. Without a drive, or while that has no window, a command pays only for the inline checks
+ * here.
  *
  * Functions run on the view's reactor.
  */

@@ -22,6 +22,7 @@ enum {
 	DEVICE_HOLE_MAX = 16 << 20,
 	DIRTY_MAX = 32 << 20, /* more is flushed after a step */
 	IDLE_MS = 100,
+	REST_MAX_MS = 50, /* a longer read has mostly waited for the hosts' commands */
 	WAIT_SLICE_MS = 1000,
 };
 
@@ -218,7 +219,32 @@ static uint64_t copy_hole(struct mirror *m)
 	return len;
 }
 
-static uint64_t copy_data(struct mirror *m)
+/* The daemon's reads and writes of all files and devices. */
+static uint64_t count_transfers(void)
+{
+	uint64_t count = 0;
+
+	for (unsigned index = 0; index < reactor_count(); index++) {
+		struct reactor_stats stats;
+
+		reactor_stats(reactor_at(index), &stats);
+		count += stats.rios;
+	}
+	return count;
+}
+
+/* A read can occupy the whole drive. If others are at work, they get it for just as long. */
+static bool read_step(struct mirror *m, struct io_req *io, unsigned *rest_ms)
+{
+	const uint64_t transfers = count_transfers(), began_ms = reactor_now_ms();
+	const bool read = mirror_ask_disk(m, io);
+
+	if (count_transfers() - transfers > 1)
+		*rest_ms = (unsigned)min_u64(reactor_now_ms() - began_ms, REST_MAX_MS);
+	return read;
+}
+
+static uint64_t copy_data(struct mirror *m, unsigned *rest_ms)
 {
 	struct io_req io = { .op = IO_READ,
 			     .off = m->copied,
@@ -229,7 +255,7 @@ static uint64_t copy_data(struct mirror *m)
 
 	set_step(m, io.len);
 	drive_turn_begin(&turn, m->filter.drive, &(struct io_piece){ .len = io.len }, 1);
-	read = !m->failed && mirror_ask_disk(m, &io);
+	read = !m->failed && read_step(m, &io, rest_ms);
 	drive_turn_end(&turn);
 	if (!read)
 		return 0;
@@ -257,31 +283,45 @@ static void write_back(struct mirror *m, uint64_t off, uint64_t len)
 	drive_turn_end(&turn);
 }
 
+static void rest(struct mirror *m, unsigned ms)
+{
+	const struct timespec until = deadline_in(CLOCK_MONOTONIC, ms);
+
+	pthread_mutex_lock(&m->lock);
+	if (m->state < MIRROR_HANDED_OVER)
+		pthread_cond_timedwait(&m->changed, &m->lock, &until);
+	pthread_mutex_unlock(&m->lock);
+}
+
 static void copy_next(struct mirror *m)
 {
+	unsigned rest_ms = 0;
 	const uint64_t off = m->copied;
 	const uint64_t hole = copy_hole(m);
-	const uint64_t len = hole ?: copy_data(m);
+	const uint64_t len = hole ?: copy_data(m, &rest_ms);
 
 	end_step(m, len);
 	if (!hole && len)
 		write_back(m, off, len);
+	if (rest_ms)
+		rest(m, rest_ms);
 }
 
 /* ---- after the last step --------------------------------------------------------------------- */
 
 static void keep_current(struct mirror *m)
 {
-	const struct timespec until = deadline_in(CLOCK_MONOTONIC, IDLE_MS);
+	bool completes;
 
 	if (!m->durable)
 		mirror_sync(m);
 	pthread_mutex_lock(&m->lock);
-	if (m->state == MIRROR_COPYING)
+	completes = m->state == MIRROR_COPYING;
+	if (completes)
 		m->state = MIRROR_CURRENT;
-	else if (m->state < MIRROR_HANDED_OVER)
-		pthread_cond_timedwait(&m->changed, &m->lock, &until);
 	pthread_mutex_unlock(&m->lock);
+	if (!completes)
+		rest(m, IDLE_MS);
 }
 
 void mirror_step(struct mirror *m)

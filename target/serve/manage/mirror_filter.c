@@ -109,6 +109,8 @@ static void repeat_run(struct work *w)
 	}
 	if (m->durable)
 		mirror_sync(m);
+	else if (f->data && f->io.off < end) /* hosts wait for what is left at the offer */
+		store_write_behind(&m->to, f->io.off, end - f->io.off);
 }
 
 static void repeat_done(struct work *w)

@@ -185,6 +185,8 @@ static bool target_make(struct served *s, const struct config_target *t, lu_choo
 
 		if (!lu)
 			return false;
+		if (c.drive_window)
+			lu->inherited_window = c.drive_window;
 		s->lus[s->nlus++] = m->lus[i] = lu;
 	}
 	if (s->cfg != served()->cfg || !map_unchanged(m, served()->maps[at]))
