@@ -1182,7 +1182,9 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *upgrade*
 	Replaces the running daemon by the installed program and applies the configuration file,
-	without closing a connection. *--dry-run* only checks the new program. See _docs/upgrade.md_.
+	without closing a connection. *--dry-run* only checks the new program. It is refused during a
+	rollback, and after a move was interrupted at its switch. A return to 0.8.0 needs *--force* while
+	the disks of an API token are in several directories. See _docs/upgrade.md_.
 
 # WHAT A CHANGE DOES TO HOSTS
 

@@ -15,6 +15,7 @@
 #include "target/runtime/loop/rcall.h"
 #include "target/serve/lu/token.h"
 #include "target/serve/manage/daemon_state.h"
+#include "target/serve/manage/mirror.h"
 #include "target/serve/net/conn.h"
 #include "target/serve/proxy/proxy.h"
 #include "target/serve/snapshot/handover.h"
@@ -45,6 +46,20 @@ static bool check_rollbacks(char *why, size_t size)
 	return false;
 }
 
+/* The configuration may name the copy already, so this job cannot be cancelled unasked. */
+static bool check_switches(char *why, size_t size)
+{
+	char lun[MIRROR_LUN_MAX];
+
+	if (!mirror_find_offered(lun))
+		return true;
+	(void)snprintf(why, size,
+		       "the move of LUN %s was interrupted at its switch: repeat 'holdfast storage "
+		       "replace' first",
+		       lun);
+	return false;
+}
+
 static bool check_gateway(char *why, size_t size)
 {
 	struct cluster_status status;
@@ -62,8 +77,8 @@ static bool check_gateway(char *why, size_t size)
 
 bool jobs_check(char *why, size_t size)
 {
-	return check_rollbacks(why, size) && check_gateway(why, size) &&
-	       images_check(CEPH_MS, why, size);
+	return check_rollbacks(why, size) && check_switches(why, size) &&
+	       check_gateway(why, size) && images_check(CEPH_MS, why, size);
 }
 
 static bool no_moves(void)

@@ -13,6 +13,7 @@
 #include "target/serve/manage/mirror_parts.h"
 #include "target/serve/manage/open.h"
 #include "target/serve/snapshot/follow.h"
+#include "target/serve/snapshot/provider.h"
 #include "target/state/successor.h"
 
 enum { BUFFER_ALIGN = 65536 };
@@ -272,6 +273,20 @@ bool mirror_is_offered(const struct lu *lu)
 	offered = m && mirror_state(m, &unused) == MIRROR_OFFERED;
 	pthread_mutex_unlock(&mirrors_lock);
 	return offered;
+}
+
+bool mirror_find_offered(char lun[MIRROR_LUN_MAX])
+{
+	struct snapshot_error unused;
+	struct mirror *m;
+
+	*lun = '\0';
+	pthread_mutex_lock(&mirrors_lock);
+	cds_list_for_each_entry(m, &mirrors, link)
+		if (mirror_state(m, &unused) == MIRROR_OFFERED)
+			(void)snprintf(lun, MIRROR_LUN_MAX, "%s", m->snapshots->l->name);
+	pthread_mutex_unlock(&mirrors_lock);
+	return *lun;
 }
 
 /* ---- the end of the LU ----------------------------------------------------------------------- */

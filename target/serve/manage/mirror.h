@@ -5,7 +5,8 @@
  * The owner copies one step at a time, from the start to the end. Meanwhile a filter above the
  * LU's backend repeats each change of the copied part, after the disk has made it and before it
  * completes. So order/, drains and barriers cover both copies. A change that meets the present step
- * waits for its end, and is then repeated. The copy itself never waits for a host.
+ * waits for its end, and is then repeated. The copy itself never waits for a host, but
+ * leaves the drive to them for half of the time.
  *
  * Reads come from the LU's disk, which stays the true one. Any error of the copy only ends the
  * mirror, and so does a change that the copy has not taken within MIRROR_HUNG_MS.
@@ -23,7 +24,7 @@
 #include "backends/store.h"
 #include "target/serve/snapshot/snapshot.h"
 
-enum { MIRROR_HUNG_MS = 5000 };
+enum { MIRROR_HUNG_MS = 5000, MIRROR_LUN_MAX = 128 };
 
 struct mirror;
 
@@ -66,6 +67,8 @@ void mirror_step(struct mirror *m);
 int mirror_offer(struct mirror *m, const struct config_lun *next, const char *data_dir,
 		 struct snapshot_error *e);
 bool mirror_is_offered(const struct lu *lu); /* does not block */
+/* Whether any copy is offered. Then it writes the name of its LUN. Does not block. */
+bool mirror_find_offered(char lun[MIRROR_LUN_MAX]);
 /* Ends a mirror that was not handed over. After an error the offer stands: call it again. */
 int mirror_stop(struct mirror *m);
 /* After that, on the copying thread: removes a file that still has the name of a partial copy. */
