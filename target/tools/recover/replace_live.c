@@ -4,7 +4,7 @@
  *
  * 1. Prepare the new device, or PATH.part-UUID, and have the daemon copy the disk there
  *    (backup/live_move.h). A repeat waits for that job if it still runs, and otherwise starts over.
- * 2. Wait for the LUN's other jobs, which the switch would cancel.
+ * 2. Wait for the LUN's other jobs and for a RESERVE(6), which the switch would end.
  * 3. In one transaction: give the file its name, have the daemon offer the copy, and change the
  *    LUN's path. The reload reopens the LUN, and hosts get BUSY meanwhile.
  */
@@ -90,19 +90,44 @@ static json_t *start_copy(struct replacement *p, struct replace_disk *d, struct 
 	return job;
 }
 
-static bool await_other_jobs(const struct replacement *p, const struct replace_disk *d,
-			     struct txn_error *e)
+static bool pause_briefly(const struct txn_options *o, struct txn_error *e)
+{
+	return o->pause(o->arg, NULL, POLL_US) ||
+	       txn_fail(e, TXN_TIMEOUT, "interrupted, but the job continues in the daemon");
+}
+
+/* Returns a static text for the user, or NULL if nothing holds up the switch. */
+static const char *reason_to_wait(const struct txn_options *o, const char *lun, struct txn_error *e)
+{
+	json_t *status;
+	struct txn t;
+	bool reserved;
+
+	if (has_job(o, lun, false, e))
+		return "the copy is complete. Waiting for the disk's other jobs: see 'holdfast job "
+		       "list'";
+	if (e->kind)
+		return NULL;
+	txn_init(&t, o);
+	status = txn_request_lun(&t, "lun list", lun, e);
+	txn_end(&t);
+	reserved = replace_has_reserve6(status);
+	json_decref(status);
+	return reserved ? "the copy is complete. Waiting for a host to release its RESERVE(6)"
+			: NULL;
+}
+
+static bool await_switch(const struct replacement *p, const struct replace_disk *d,
+			 struct txn_error *e)
 {
 	const struct txn_options *o = p->r->daemon;
 
-	for (bool told = false; has_job(o, d->name, false, e); told = true) {
-		if (!told)
-			p->dialog->warn(o->arg,
-					"the copy is complete. Waiting for the disk's other "
-					"jobs: see 'holdfast job list'");
-		if (!o->pause(o->arg, NULL, POLL_US))
-			return txn_fail(e, TXN_TIMEOUT,
-					"interrupted, but the job continues in the daemon");
+	for (const char *reason, *told = NULL; (reason = reason_to_wait(o, d->name, e));
+	     told = reason) {
+		if (reason != told)
+			p->dialog->warn(o->arg, reason);
+		if (!pause_briefly(o, e))
+			return false;
 	}
 	return !e->kind;
 }
@@ -113,7 +138,7 @@ struct live_switch {
 	struct replacement *p;
 	struct replace_disk *d;
 	bool offered;
-	bool postponed;	 /* another job has begun */
+	bool postponed;	 /* another job has begun, or the offer still flushes */
 	bool unreadable; /* the old storage has failed */
 };
 
@@ -170,7 +195,7 @@ static bool edit_live_switch(struct txn *t, void *live_switch)
 			     json_pack("{s:s, s:s, s:s, s:s*}", "cmd", "lun mirrored", "lun",
 				       d->name, "path", d->path, "snapshots_dir", d->snapshots_dir),
 			     &t->error);
-	s->postponed = t->error.kind == TXN_CONFLICT;
+	s->postponed = t->error.kind == TXN_CONFLICT || t->error.kind == TXN_TIMEOUT;
 	s->unreadable = t->error.kind == TXN_BACKEND;
 	s->offered = !s->postponed;
 	t->goal = (struct txn_goal){ .arg = s, .keep = keep_switch };
@@ -203,6 +228,9 @@ static bool try_switch(struct replacement *p, struct replace_disk *d, const json
 		grant_prune_after(&t, &t.error);
 	if (s.offered && (t.state == TXN_UNCHANGED || t.state == TXN_UNDONE))
 		abandon_copy(p, d, job);
+	if (s.postponed && t.error.kind == TXN_TIMEOUT)
+		p->dialog->warn(p->r->daemon->arg,
+				"the copy is complete. Waiting for a drive to flush it");
 	if (!s.postponed)
 		txn_error_move(e, &t.error);
 	txn_end(&t);
@@ -218,8 +246,8 @@ bool replace_move_live(struct replacement *p, struct replace_disk *d, bool *unre
 
 	*unreadable = e->kind == TXN_BACKEND;
 	while (again)
-		again = await_other_jobs(p, d, e) && note_copy(p, d, e) &&
-			try_switch(p, d, job, unreadable, e);
+		again = await_switch(p, d, e) && note_copy(p, d, e) &&
+			try_switch(p, d, job, unreadable, e) && pause_briefly(p->r->daemon, e);
 	json_decref(job);
 	return !e->kind;
 }

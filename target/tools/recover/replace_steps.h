@@ -61,6 +61,8 @@ json_t *replace_find_snapshots(const struct config *c, const struct config_lun *
 
 /* Adds the disks to the plan. statuses: the "luns" of `lun list`. */
 bool replace_find_disks(struct recover *r, const json_t *statuses);
+/* status: an entry of "lun list", or NULL. */
+bool replace_has_reserve6(const json_t *status);
 /* Once the versions are known. It may change the fate, also to FATE_MISSING. */
 void replace_choose_sources(struct recover *r, json_t *lun, const struct config_lun *l);
 
