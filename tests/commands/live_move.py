@@ -1,10 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """`holdfast storage replace` for disks that stay online. Hosts write all the time, get no error, and lose no write."""
 import contextlib
+import json
 import os
 import pathlib
 import random
+import re
+import shutil
 import signal
+import string
 import struct
 import threading
 import time
@@ -20,6 +24,7 @@ from recover_fixture import NUMBERS, SECRETS
 from replace_fixture import RESERVATION_CONFLICT, SmallDrives
 
 BLOCK = 4 * K
+STORED = pathlib.Path("tests/daemon/stores/commands")
 
 
 def figure(name, value, unit, aim):
@@ -216,6 +221,62 @@ class Files(LiveTest):
         self.assertEqual(session.status(), 0)
         self.finish(command, 0)
         self.assert_served_from(self.new / "second.img")
+
+    def test_each_kind_of_change_reaches_the_copy(self):
+        """In the copied part, across the present step's start, and behind it."""
+        def change(at, cdb, data, result):
+            host.does(cdb, data)
+            self.expected[at:at + len(result)] = result
+        command, host = self.start_and_hold(self.moved), Host(self, 0, "second", None)
+        session, step = self.login("a"), self.SIZE // 4
+        self.does(session, "second", "populate", 8)
+        token = self.ask(session, "second", struct.pack(">BBI4xIxx", 0x84, 7, 1, 1024).hex())[-1024:]
+        for base in M, 3 * step:
+            at, lba = base + 512, base // 512 + 1
+            change(at, struct.pack(">BxQ3xBxx", 0x89, lba, 1), self.expected[at:at + 512] + b"c" * 512, b"c" * 512)
+            change(at + 8 * K, struct.pack(">BxQIxx", 0x93, lba + 16, 9), b"s" * 512, b"s" * 9 * 512)
+            change(at + 16 * K, struct.pack(">BxQIxx", 0x93, lba + 32, 9), bytes(512), bytes(9 * 512))
+            change(at + 32 * K, struct.pack(">B6xHx", 0x42, 24), struct.pack(">HH4xQI4x", 22, 16, lba + 64, 33), bytes(33 * 512))
+            self.does(session, "second", "use_token", token, lba + 128, 8)
+            self.expected[at + 64 * K:at + 68 * K] = self.expected[512:512 + 4 * K]
+        session.send(NUMBERS["second"], *nexus.COMMANDS["fill"](step // 512 - 8, 2 * BLOCK, 9))
+        self.expected[step - BLOCK:step + BLOCK] = b"\x09" * 2 * BLOCK
+        soon(lambda: (self.data / "second.img").read_bytes()[step] == 9)
+        self.finish(command, 0)
+        self.assertEqual(session.status(), 0)
+        host.session.s.close()
+        self.assertTrue((self.data / "second.img").read_bytes() == self.expected)
+        self.assert_served_from(self.new / "second.img")
+
+    def test_reserve6(self):
+        def release():
+            session.send(NUMBERS["second"], struct.pack(">B5x", 0x17), b"")
+            self.assertEqual(session.status(), 0)
+        session = self.login("a")
+        self.does(session, "second", "reserve6")
+        self.assertIn("a host holds second with RESERVE(6)", self.attempt("--force", "--dry-run", self.moved).err)
+        release()
+        command = self.start_and_hold(self.moved)
+        self.does(session, "second", "reserve6")
+        (self.dir / "hold").unlink()
+        self.assertIn("Waiting for a host to release its RESERVE(6)", command.stderr.readline())
+        release()
+        self.finish(command, 0)
+        self.assert_served_from(self.new / "second.img")
+
+    def test_data_dir_is_lost_after_the_move(self):
+        def problems():
+            return [problem["text"] for problem in self.json("problem", "list")["problems"]]
+        self.recover(self.mapping)
+        self.text("config", "set", "--force", f"data_dir={self.data}")
+        shutil.rmtree(self.data)
+        soon(lambda: problems() == [f"data_dir {self.data} is missing"])
+        self.assertNotEqual(self.holdfast("backup", "open", "--force", "job", "disk", "a").status, 0)
+        self.data.mkdir(0o755)
+        soon(lambda: problems() == [f"data_dir {self.data} is not writable for the daemon's user"])
+        self.text("config", "set", "--force", f"data_dir={self.new}")
+        self.assertEqual(problems(), [])
+        self.text("backup", "open", "--force", "job", "disk", "a")
 
     def test_it_is_cancelled(self):
         with self.writing():
@@ -431,6 +492,64 @@ class Offered(LiveTest):
             self.assert_served_from(path / "second.img")
             other = self.new if path == self.data else self.data
             self.assertIn("new storage", self.holdfast("lun", "set", "second", f"path={other}/second.img").err)
+
+    def store_record(self):
+        """Format 1, for the copy. Returns its path."""
+        mark = dict(line.split(" ", 1) for line in os.getxattr(self.new / "second.img", "user.holdfast").decode().splitlines())
+        path = self.state_dir / f"lu-{self.luns()['second']['uuid'].replace('-', '')}.successor"
+        path.write_text(string.Template((STORED / "format-1.successor").read_text()).substitute(mark))
+        return path
+
+    def test_the_stored_record(self):
+        self.offer()
+        [record] = self.state_dir.glob("*.successor")
+        self.assertEqual(self.store_record(), record)
+        self.daemon.kill()
+        self.set_path("second.img", self.new / "second.img")
+        self.start_daemon()
+        self.assert_served_from(self.new / "second.img")
+
+    def test_the_stored_plan(self):
+        """Of a command that was killed just before its switch. The template gets the values that differ in each run."""
+        injector = Injector(self.dir / "faults")
+        self.environment, arguments = injector.environment, ("--plan", self.plan(self.moved)["id"], self.moved)
+        injector.arm(MODES["kill"], 1, "renameat2 holdfast.yaml")
+        self.attempt(*arguments)
+        injector.disarm()
+        self.daemon.kill()
+        self.start_daemon()
+        self.write_once(9)
+        own = json.loads(self.plan_file().read_text())
+        run("install", "-d", "-m700", "-odaemon", self.state_dir / "api")
+        token = string.Template((STORED / "other-directories.token").read_text()).substitute(dir=self.dir, target=TARGET)
+        (self.state_dir / "api/stored.token").write_text(token)
+        text = string.Template((STORED / "live-move-1.plan").read_text()).substitute(own | own["luns"][0], root=self.root)
+        self.plan_file().write_text(re.sub(r'"#(\d+)"', r"\1", text))
+        self.assertTrue((self.new / "second.img").exists())
+        self.assertEqual(self.attempt(*arguments).status, 0)
+        self.assert_served_from(self.new / "second.img")
+        self.assertEqual(self.json("token", "list")["tokens"][0]["directory"], str(self.new))
+
+    def test_a_slow_offer_is_awaited(self):
+        """The daemon gives up its request after some seconds, and the command asks again."""
+        injector = self.inject_into_daemon()
+        injector.arm(HOLD, 1, "rename .successor")
+        command = self.in_background("--plan", self.plan(self.moved)["id"], self.moved)
+        self.assertIn("Waiting for a drive", command.stderr.readline())
+        injector.disarm()
+        self.finish(command, 0)
+        self.assert_served_from(self.new / "second.img")
+
+    def test_an_upgrade_is_refused_at_the_switch(self):
+        self.offer()
+        self.assertIn("the move of LUN second was interrupted at its switch", self.holdfast("upgrade", "--dry-run").err)
+        self.text("job", "cancel", str(self.jobs()[0]["job"]))
+        soon(lambda: not self.jobs())
+        self.write_once(9)
+        record = self.store_record()  # as 0.8.0 would leave it
+        self.text("upgrade")
+        self.await_luns()
+        self.assertFalse(record.exists())
 
     def test_a_copy_that_lacks_a_write_is_never_served(self):
         injector = self.inject_into_daemon()
