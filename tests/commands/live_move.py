@@ -530,6 +530,24 @@ class Offered(LiveTest):
         self.assert_served_from(self.new / "second.img")
         self.assertEqual(self.json("token", "list")["tokens"][0]["directory"], str(self.new))
 
+    def test_what_ends_an_offer(self):
+        """After each, the copy could lack data."""
+        def fail_a_write():
+            session = self.login("a")
+            self.ask(session, "second", "00")
+            session.send(NUMBERS["second"], *nexus.COMMANDS["fill"](8, BLOCK, 9))
+            self.assertNotEqual(session.status(), 0)
+        self.text("lun", "set", "second", f"filters=fault:op=write,off={BLOCK},len=512")
+        self.offer()
+        self.assertEqual(self.answer(cmd="lun mirrored", lun="second", path=f"{self.data}/disk.img").get("code"), "refused")
+        fail_a_write()
+        self.assertEqual(list(self.state_dir.glob("*.successor")), [])
+        soon(lambda: not self.jobs())
+        self.offer()
+        self.text("lun", "offline", "--force", "second")
+        self.await_luns()
+        self.assertEqual(list(self.state_dir.glob("*.successor")), [])
+
     def test_a_slow_offer_is_awaited(self):
         """The daemon gives up its request after some seconds, and the command asks again."""
         injector = self.inject_into_daemon()
