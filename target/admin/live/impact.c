@@ -344,23 +344,21 @@ static int heir_of(const struct run *r, int at)
 	return NONE;
 }
 
-/* What becomes of a registration on LUN `heir` that its nexus cannot reach any more. */
-static const char *claim_left_behind(const struct run *r, const struct nexus *n, bool holds,
-				     int heir)
+/*
+ * What becomes of a registration that its nexus cannot reach any more. `pr clear` is advised only
+ * where no host can write anyway, because it also ends the others' registrations and every fence.
+ */
+static const char *claim_left_behind(const struct pr_state *pr, bool holds)
 {
-	const struct access a = config_admit(r->next.cfg, r->next.t, n->initiator, NULL, NULL);
-	const struct view *v = view_of(&r->next, &a);
-	const bool host_keeps_lun = v && v->numbers[heir] != NONE;
-
 	if (!holds)
 		return "its path loses the LUN. Once that is logged out, you can remove the stale "
 		       "registration with 'holdfast pr prune'";
-	if (host_keeps_lun)
-		return "the path that holds it loses the LUN, so it lasts until a host preempts it";
-	return "that host loses the LUN, so the reservation may keep others from writing until one "
-	       "of them preempts it. If their cluster does not, clear the reservation with "
-	       "'holdfast pr "
-	       "clear'";
+	if (pr_type_registrants(pr->type))
+		return "its path loses the LUN. Registered hosts can still write, and others "
+		       "cannot. Clear the reservation with 'holdfast pr clear' only if the whole "
+		       "cluster is gone";
+	return "its path loses the LUN, so nobody can write until a host preempts the reservation. "
+	       "If no cluster does, clear it with 'holdfast pr clear'";
 }
 
 /* A registration or reservation of nexus n on LUN `at`, which goes on in LUN `heir` or NONE. */
@@ -378,7 +376,7 @@ static void check_claim(const struct run *r, const struct nexus *n, bool holds, 
 		effect.kind = holds ? IMPACT_LOSES_RESERVATION : IMPACT_LOSES_REGISTRATION;
 		/* RESERVE (6) ends with the session. */
 		if (heir != NONE && !r->now.facts[at].reserved6)
-			effect.why = claim_left_behind(r, n, holds, heir);
+			effect.why = claim_left_behind(r->now.facts[at].pr, holds);
 		emit(r, effect);
 	} else if (holds && is.readonly && !was.readonly) {
 		effect.kind = IMPACT_READ_ONLY;
