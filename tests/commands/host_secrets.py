@@ -168,13 +168,39 @@ class LinuxScript(CommandTest):
         self.hold_first_disk("secret", "CRYPT-1")
         self.assertIn("secret uses only the path sd1", self.says(1, script))
 
-    def test_a_temporary_lun(self):
-        self.assertIn("only for the script of a temporary LUN", self.says(1, self.two_portals(), "--logout"))
+    def open_backup(self):
+        """Returns the target of the temporary LUN, and its script."""
         (self.dir / "backups").mkdir()
         self.text("backup", "add", "job", "luns=disk", f"to={self.dir}/backups", "manual=on")
         self.text("backup", "run", "job")
-        target = self.json("backup", "open", "--force", "job", "disk", "a")["target"]
-        script = self.text("host", "script", "a", "lun=disk-backup")
+        return self.json("backup", "open", "--force", "job", "disk", "a")["target"], self.text("host", "script", "a", "lun=disk-backup")
+
+    def sessions(self):
+        return sorted(path.read_text() for path in self.root.glob("sys/class/iscsi_session/*/path"))
+
+    def test_a_temporary_lun_beside_other_logins(self):
+        secret = "it's $(>made) `>made`"
+        self.text("secret", "set", "a", "--user=a", stdin=f"{secret}\n")
+        self.says(0, self.two_portals())
+        files, sessions = self.files(), self.sessions()
+        target, script = self.open_backup()
+        self.assertIn("expected --check, --logout or", self.says(1, script, "--logoff"))
+        self.says(1, script, "--check")
+        self.assertEqual((self.files(), self.sessions()), (files, sessions))
+        self.assertNotIn(secret, self.says(0, script, SCAN="manual") + (self.root / "arguments").read_text())
+        self.assertEqual(len(self.sessions()), len(sessions) + 1)
+        record, = self.etc.glob(f"iscsi/nodes/{target}/*/*")
+        self.assertLessEqual({f"node.session.auth.password = {secret}", "node.session.scan = auto"}, set(record.read_text().splitlines()))
+        (self.root / "sys/class/iscsi_session/session3/state").write_text("FREE\n")
+        self.assertIn(f"the session to {target} is down", self.says(1, script))
+        for _ in range(2):
+            self.says(0, script, "--logout")
+            self.assertEqual((self.files(), self.sessions()), (files, sessions))
+        self.assertFalse((self.root / "made").exists())
+
+    def test_a_temporary_lun(self):
+        self.assertIn("only for the script of a temporary LUN", self.says(1, self.two_portals(), "--logout"))
+        target, script = self.open_backup()
         self.assertIn("no session", self.says(1, script, "--check"))
         self.assertIn(f"The disk of {target} is /dev/sd2.", self.says(0, script, DOWN=f"127.0.0.1:{ISCSI_PORT},1"))
         self.assertNotIn("Changing", self.says(0, script))

@@ -3,7 +3,7 @@
 # The programs of a Linux host for host_secrets.py, selected by the name of a link. Their state is in the working directory,
 # which also has etc/ and sys/. Each target has one disk, of $VENDOR. Logins fail at the portal $DOWN, and with $BUSY no map can be made.
 # The operating system is on the disk $SYSTEM. The disks have $RESERVATION, and multipathd has $KEY.
-# sg_persist fails $FAILING_QUERIES times in a row.
+# sg_persist fails $FAILING_QUERIES times in a row. New records have node.session.scan = $SCAN.
 # tests/cluster/host-{script,systemd}.sh have the real programs.
 put() { mkdir -p "${1%/*}" && echo "$2" >"$1"; }
 
@@ -30,7 +30,8 @@ log_in() {
 node() {
 	case $* in
 	'-o new') put "$record" "# BEGIN RECORD
-node.session.timeo.replacement_timeout = ${REPLACEMENT:-120}" ;;
+node.session.timeo.replacement_timeout = ${REPLACEMENT:-120}${SCAN:+
+node.session.scan = $SCAN}" ;;
 	'-o delete') rm -r "${record%/*}" ;;
 	--logout) grep -lx "$target,$portal" sys/class/iscsi_session/*/path | while read -r file; do rm -r "${file%/*}"; done ;;
 	'-o update'*)

@@ -674,6 +674,8 @@ log_in_once() {
 	[ -z "$sessions" ] || return 0
 	node >/dev/null 2>&1 || change "add $target at $portal" node -o new
 	record=$(node --show)
+	# iscsid.conf may leave the scan to other software, which does not know this target.
+	! is_scanned_manually || set -- "$@" -n node.session.scan -v auto
 	update_record "$@" -n node.startup -v manual -n node.session.nr_sessions -v 1 \
 		-n node.session.initial_login_retry_max -v 1
 	echo "Changing: log in to $target at $portal"
@@ -685,6 +687,12 @@ show_disk() {
 	shown=$target seconds=0
 	find_target_sessions
 	[ -n "$sessions" ] || { fail "no session to $target: see 'holdfast status' on the server"; return; }
+	get "${sessions##* }/state"
+	[ "$value" = LOGGED_IN ] || {
+		fail "the session to $target is down: see 'holdfast status' on the server." \
+			"If the LUN was closed, end the session with --logout"
+		return
+	}
 	until set -- "${sessions##* }"/device/target*/*:*/block/* && [ -e "$1" ]; do
 		[ "$seconds" -lt "$wait" ] || { fail "$target has no disk yet"; return; }
 		sleep 1
@@ -743,6 +751,8 @@ describe_host() {
 
 # ---- main
 
+options=--check
+[ "$once" = no ] || options='--check, --logout'
 for option; do
 	case $option in
 	--check) check=yes ;;
@@ -752,7 +762,7 @@ for option; do
 	--wait=[1-9]*) wait=${option#*=} ;;
 	*) wait=bad ;;
 	esac
-	case $wait in *[!0-9]*) die "bad option $option (expected --check or --wait=SECONDS)" ;; esac
+	case $wait in *[!0-9]*) die "bad option $option (expected $options or --wait=SECONDS)" ;; esac
 done
 [ -z "$check" ] || describe_host
 choose_settings
