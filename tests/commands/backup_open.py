@@ -116,6 +116,7 @@ class Use(OpenTest):
         self.text("host", "add", "recovery", f"initiators={IQN}:recovery")
         first, second = (self.json("backup", "open", "--force", "job", "disk", "recovery", name)["target"] for name in ("one", "two"))
         self.assertEqual(targets_in(), ([True, True, False], True))
+        self.assertIn("recovery still has the temporary LUN one", self.refused(1, "refused", "host", "remove", "recovery"))
         self.text("target", "add", f"{IQN}:own", "hosts=recovery")
         for platform in "platform=kvm", "platform=hyper-v":
             self.assertEqual(targets_in(platform), ([False, False, True], False))

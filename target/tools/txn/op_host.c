@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/config/config_backup.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
@@ -223,6 +224,11 @@ static bool drop_entries(struct txn *t, const struct config *cfg, const char *na
 
 		if (at < 0)
 			continue;
+		if (last && config_is_temporary(&cfg->targets[i]))
+			return txn_fail_advice(&t->error, TXN_REFUSED,
+					       "close it first with 'holdfast backup close'",
+					       "%s still has the temporary LUN %s", name,
+					       cfg->targets[i].luns->name);
 		if (last && !cfg->targets[i].ninitiators)
 			return txn_fail_advice(&t->error, TXN_REFUSED,
 					       "allow another one first, or remove the target",
