@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Host, Portal } from "../cli/results";
+import type { Host, Portal, TemporaryDisk } from "../cli/results";
 import { ask } from "../cli/run";
+import { some } from "../format";
 import type { ActionSet } from "../forms/Actions";
 import { type Choice, choices, edited, type Field, type Form, given } from "../forms/form";
 import { createStore } from "../store";
-import { IQN_HELP, nameField, PLATFORMS } from "./fields";
+import { IQN_HELP, nameField, PLATFORMS, temporaryDisks } from "./fields";
 import { saveFile } from "./saveFile";
 
 const groupField = (hosts: Host[]): Field => ({
@@ -85,16 +86,26 @@ export const lastDownload = createStore<Script | null>(null);
 export const scriptFile = ({ host, lun, extension }: Script) => `connect-${lun ?? host}.${extension}`;
 export const isWindows = (host: Host) => host.initiators[0].startsWith("iqn.1991-05.com.microsoft:");
 
+/** The disks of a host that has only temporary ones. Its script is for those. */
+function onlyTemporary(host: Host | undefined, temporary: TemporaryDisk[]) {
+	const own = temporary.filter(disk => host?.targets.some(({ name }) => name === disk.target));
+	return own.length === host?.targets.length ? own.map(disk => disk.name) : [];
+}
+
 /** lun: a temporary disk of the host. */
 export async function downloadScript({ name }: Pick<Host, "name">, lun?: string): Promise<Form> {
-	const [{ hosts }, { portals }] = await Promise.all([ask<{ hosts: Host[] }>("host list"), ask<{ portals: Portal[] }>("portal list")]);
+	const [{ hosts }, { portals }, temporary] = await Promise.all([
+		ask<{ hosts: Host[] }>("host list"), ask<{ portals: Portal[] }>("portal list"), temporaryDisks(),
+	]);
+	const host = hosts.find(each => each.name === name);
+	const disks = lun ?? some(onlyTemporary(host, temporary));
+	const connected = disks ? `the host to ${disks}, until the next boot` : "all paths of the host, now and at each boot";
 	return {
 		title: `Download the script for ${name}`, verb: "Download", dryRun: "none",
-		text: `${lun ? `It connects the host to ${lun}, until the next boot` : "It connects all paths of the host, now and at each boot"}. `
-			+ "After the download, you get the line that runs it.",
+		text: `It connects ${connected}. After the download, you get the line that runs it.`,
 		fields: [
 			{ name: "platform", label: "Platform", type: "select", choices: [["", "Detect from the IQN"], ...PLATFORMS] },
-			networksField("network", hosts.find(host => host.name === name) ?? {}, portals,
+			networksField("network", host ?? {}, portals,
 				"Choose only if the host does not reach all networks, as with direct cables. To keep a choice, edit the host."),
 			{
 				name: "address", label: "Address",
@@ -139,7 +150,8 @@ export const forgetPaths = ({ name }: Pick<Host, "name">): Form => ({
 
 const removeHost = ({ name }: Host): Form => ({
 	title: `Remove ${name}`, verb: "Remove",
-	text: "The host can no longer log in. No data is deleted. Any reservations of the host stay: you can clear them on the tab Witness.",
+	text: "The host can no longer log in. No data is deleted. Any reservations of the host stay. "
+		+ "If its whole cluster is gone, clear them on the tab Witness.",
 	command: () => ({ name: "host remove", args: [name] }),
 	goTo: () => ["hosts"],
 });
