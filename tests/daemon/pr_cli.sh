@@ -68,11 +68,15 @@ hf pr history csv
 ok "no change yet" shows '\(csv\): 0 changes$'
 ok "no file either" [ -z "$(find "$D/state-a" -name '*.history.*')" ]
 ok "three sessions" enter
+hf --json lun list
+ok "they count at the LUNs of their target, also before a command" json "[.luns[] | .sessions == (if .target == \"$IQN:cluster1\" then 3 else 0 end)] | all"
 ok "n1 registers" told "status 00" register 0 0 0x1234
 ok "n2 registers" told "status 00" register 2 0 0xfedc
 ok "n1 reserves" told "status 00" reserve 0 0 0x1234 5
 ok "n2 preempts" told "status 00" preempt 2 0 0xfedc 0x1234
 ok "it is in the history" last csv '.seq == 4'
+hf --json status
+ok "and in the status" json ".preempted | map(del(.time_ms)) == [{initiator: \"$IQN:n1\", by: \"$IQN:n2\", abort: true, luns: [\"csv\"]}]"
 hf pr history csv
 ok "the newest is last" [ "$(awk 'NR > 2 { print $1 }' "$out" | tr '\n' ' ')" = "1 2 3 4 " ]
 ok "who registered" shows "^ +1 +$WHEN +REGISTER AND IGNORE EXISTING KEY +$N1 +0x0{16} +0x0{12}1234 +1 +1 +\+$N1 0x0{12}1234$"

@@ -170,7 +170,7 @@ def check_search(b):
             search.value = '{words}';
             search.dispatchEvent(new Event('input'));
         }})()""")
-        ok(f"search for '{words}'", b.js(rows) == n, b.js(rows))
+        ok(f"search for '{words}'", b.until(f"{rows} === {n}") is not None, b.js(rows))
 
 
 def check_screens(b, pictures, prefix=""):
