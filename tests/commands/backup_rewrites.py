@@ -72,6 +72,13 @@ class Rewrites(WithVersion):
         self.assertEqual(self.night(), [])
         self.assertIn(self.encrypt(), self.held())
 
+    def test_a_restore_is_not_called_an_attack(self):
+        self.night(1)
+        self.restore_in_place(self.encrypt())
+        self.set_time(self.now + DAY)
+        said = self.holdfast("backup", "run", "job")
+        self.assertIn(f"LUN disk was restored or rolled back, so version {self.newest} is held", said.out + said.err)
+
     def test_a_disk_with_hardly_any_data(self):
         self.night(*range(8, 40), zero=True)
         self.night(after=9 * DAY)
