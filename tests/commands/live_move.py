@@ -193,6 +193,8 @@ class Files(LiveTest):
         self.assert_served_from(self.new / "second.img")
         self.assertEqual((self.states(), self.json("problem", "list")["problems"]), (["ready"] * 3, []))
         self.assertEqual((self.new / "quorum.img").read_bytes()[BLOCK], (defender.commands - 1) % 256)
+        switches = [event["subject"] for event in self.request(cmd="history")["events"] if "path from" in event["text"]]
+        self.assertEqual(switches, ["disk", "second", "quorum"])
         self.assertIn("the LUN has got new storage since", self.holdfast("lun", "set", "second", f"path={self.data}/second.img").err)
         self.assert_next_backup_is_incremental()
         self.assertNotIn("noon", self.text("snapshot", "list", "disk"))

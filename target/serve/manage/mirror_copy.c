@@ -21,6 +21,7 @@ enum {
 	FILE_HOLE_MAX = 1 << 30, /* these two: in one step */
 	DEVICE_HOLE_MAX = 16 << 20,
 	DIRTY_MAX = 32 << 20, /* more is flushed after a step */
+	WRITE_BEHIND_MAX = 4 << 20,
 	IDLE_MS = 100,
 	REST_MAX_MS = 50, /* a longer read has mostly waited for the hosts' commands */
 	WAIT_SLICE_MS = 1000,
@@ -263,23 +264,29 @@ static uint64_t copy_data(struct mirror *m, unsigned *rest_ms)
 	return io.len;
 }
 
+/* A wait takes the error that the next flush would have reported. */
+static void sync_range(struct mirror *m, uint64_t off, uint64_t len, unsigned flags)
+{
+	if (sync_file_range(m->to.fd, (off_t)(m->to.offset + off), (off_t)len, flags))
+		mirror_fail(m, "failed", "cannot write %s: %s", m->place.path, strerror(errno));
+}
+
 /*
- * Without this, the copy's drive would idle until the next flush. If hosts saturate that drive, the
- * copy has one request there at a time.
+ * Without this, the copy's drive would idle until the next flush. Its other LUNs, such as a witness,
+ * wait behind what the copy has queued. If hosts saturate that drive, that is one request at a time.
  */
 static void write_back(struct mirror *m, uint64_t off, uint64_t len)
 {
-	const unsigned flags =
-		SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
 	struct drive_turn turn;
 
 	if (!m->to_drive || !drive_state_of(m->to_drive, reactor_now()).window) {
 		store_write_behind(&m->to, off, len);
+		if (off + len > WRITE_BEHIND_MAX)
+			sync_range(m, 0, off + len - WRITE_BEHIND_MAX, SYNC_FILE_RANGE_WAIT_BEFORE);
 		return;
 	}
 	drive_turn_begin(&turn, m->to_drive, &(struct io_piece){ .len = len }, 1);
-	if (sync_file_range(m->to.fd, (off_t)(m->to.offset + off), (off_t)len, flags))
-		mirror_fail(m, "failed", "cannot write %s: %s", m->place.path, strerror(errno));
+	sync_range(m, off, len, SYNC_FILE_RANGE_WRITE_AND_WAIT);
 	drive_turn_end(&turn);
 }
 

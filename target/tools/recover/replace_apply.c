@@ -141,14 +141,19 @@ static bool replace_disk(struct replacement *p, struct replace_disk *d, struct t
 	return (waiting || !l->cloning) && recover_serve_lun(r, r->daemon, d->item, e) && waiting;
 }
 
-/* A cluster needs its witness before any other disk. */
-enum turn { TURN_WITNESS, TURN_DATA, TURN_UNREADABLE, TURNS };
+/*
+ * A cluster needs its witness before any other disk. One that stays online moves last, because the
+ * other copies would delay it on the new drive.
+ */
+enum turn { TURN_WITNESS, TURN_DATA, TURN_LIVE_WITNESS, TURN_UNREADABLE, TURNS };
 
 static bool has_turn(const struct replacement *p, const struct replace_disk *d, enum turn turn)
 {
 	if (turn == TURN_UNREADABLE)
 		return d->moves && is_waiting(p, d) && !json_object_get(d->item, "error");
-	return d->witness == (turn == TURN_WITNESS);
+	if (!d->witness)
+		return turn == TURN_DATA;
+	return turn == (d->live ? TURN_LIVE_WITNESS : TURN_WITNESS);
 }
 
 static void replace_disks(struct replacement *p, json_t *failures)
