@@ -99,7 +99,9 @@ event_paused() {
 	rm "$share/resumed"
 	[ ! -e "$share/acknowledged" ] || fail "$off completed a write after $on had taken over"
 	writer_check
-	guest "$on" 'crm_resource --wait'
+	# The resumed server may have joined before its reset. Pacemaker then fences it again, once it has noticed the loss. A real server
+	# waits 30 s after its boot for that.
+	guest "$on" "offline() { crm_mon -1 | grep -qF 'OFFLINE: [ $off ]'; }; wait_for offline; crm_resource --wait"
 	servers_back "$off"
 }
 
