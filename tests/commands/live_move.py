@@ -25,6 +25,7 @@ from replace_fixture import RESERVATION_CONFLICT, SmallDrives
 
 BLOCK = 4 * K
 STORED = pathlib.Path("tests/daemon/stores/commands")
+LU_FAILURE = "4/3e/01"
 
 
 def figure(name, value, unit, aim):
@@ -42,6 +43,7 @@ class Host(threading.Thread):
         self.test, self.number, self.lun, self.step = test, number, NUMBERS[lun], step
         self.random, self.ending, self.session = random.Random(number), threading.Event(), None
         self.commands, self.longest, self.error = 0, 0, None
+        self.met_failure = False
 
     def attempt(self, cdb, data):
         self.session = self.session or nexus.Session(int(ISCSI_PORT), TARGET, f"{IQN}:a", 10 + self.number, ("a", SECRETS["a"]))
@@ -58,6 +60,8 @@ class Host(threading.Thread):
                 answer, self.session = "busy", None
             if not answer:
                 break
+            if answer == LU_FAILURE and self.test.disk_may_fail:
+                self.met_failure, answer = True, "busy"
             assert (answer == "busy" or answer.startswith("6/")) and time.monotonic() < start + HANG_S, answer
             time.sleep(.002)
         self.commands += 1
@@ -75,7 +79,7 @@ class Host(threading.Thread):
 
 class LiveTest(MoveTest):
     """`second` has random data in its first half. The copy reads it slowly, and waits in the middle while the file `hold` exists."""
-    SIZE, PATHS, PAUSE_S, daemon_may_end = 16 * M, 3, .002, False
+    SIZE, PATHS, PAUSE_S, daemon_may_end, disk_may_fail = 16 * M, 3, .002, False, False
 
     def slow_reads(self):
         return f"fault:op=read,ms=5|fault:op=read,hang,off={self.SIZE // 4},len=512,while={self.dir}/hold"
@@ -639,7 +643,7 @@ class Power(LiveTest):
 
 class Faults(LiveTest):
     """After a fault at each system call, the disk has all writes, and a repeat moves it."""
-    SIZE, PATHS, PAUSE_S, daemon_may_end = M, 1, .02, True
+    SIZE, PATHS, PAUSE_S, daemon_may_end, disk_may_fail = M, 1, .02, True, True
 
     def filters(self):
         return "format: raw"
@@ -662,15 +666,17 @@ class Faults(LiveTest):
                 if (victim, mode) == ("daemon", "kill") or nth % 4 == 0:
                     self.daemon.kill()
                     self.start_daemon()
-                if self.luns()["second"]["state"] in ("failed", "unconfirmed_flush"):  # the fault was in a flush of the disk itself
+                flush_failed = self.luns()["second"]["state"] in ("failed", "unconfirmed_flush")
+                if flush_failed:  # the fault was in a flush of the disk itself
                     self.assertRegex(injector.hit() if mode != "kill" and nth % 4 else "fdatasync", "^fdatasync|^sync_file_range")
                     self.text("lun", "recover", "second")
+            self.assertTrue(flush_failed or not self.hosts_now[0].met_failure, injector.hit())
             self.assertTrue(self.stored("second").read_bytes() == self.expected, (injector.hit(), done.err))
             with self.writing():
                 repeat = self.attempt(*arguments)
                 if "the plan is not the one" in repeat.err:
                     repeat = self.attempt("--plan", self.plan(arguments[2])["id"], arguments[2])
-            self.assertEqual(repeat.status, 0, (injector.hit(), done.err, repeat.err))
+            self.assertEqual((repeat.status, self.hosts_now[0].met_failure), (0, False), (injector.hit(), done.err, repeat.err))
             self.assert_served_from(path)
         return bool(injector.hit())
 
