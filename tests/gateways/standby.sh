@@ -71,6 +71,8 @@ old_key() {
 	ceph-authtool "${C}/keyring" --import-keyring "${new}" > /dev/null
 	ok "with the new keyring all disks are served" all_joined 1 2
 	wait "${mover}"
+	ok "a reload repeats the check of gateway 1" checks 1 '.failing == 0'
+	ok "and that of gateway 2" checks 2 '.failing == 0'
 }
 
 # A pool is added as the guide says. Then the takeover check must find each capability that is taken away, and a pool that hangs.
