@@ -50,8 +50,7 @@ static bool past_limit(uint64_t since)
 	return since + DRAIN_LIMIT_MS * MS <= sim_now + ROUNDING;
 }
 
-/* Whether an initiator's change of the LU has been waiting for as long as a fence may. */
-static bool change_overdue(unsigned lun)
+bool change_overdue(unsigned lun)
 {
 	for (int64_t i = orc.nchanges - 1; i >= 0; i--) {
 		const struct change *ch = &orc.changes[i];
