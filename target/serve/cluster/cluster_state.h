@@ -37,6 +37,7 @@ struct share {
 	unsigned refs;
 	struct config_lun *config;   /* a copy from the last share_enter(), for probes; or NULL */
 	uint64_t entered;	     /* an opening uses the seat with this epoch; 0: none */
+	uint64_t last_entered;	     /* the same, but it stays when the opening ends */
 	uint64_t let_go;	     /* see share_let_go(): the epoch that nobody enters again */
 	uint64_t unreached;	     /* the epoch that had OFFER_DISK, and */
 	uint64_t unreached_at;	     /* when */

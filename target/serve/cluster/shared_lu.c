@@ -130,7 +130,7 @@ int share_enter(struct share *s, const struct config_lun *l, struct share_view *
 		r = -EINPROGRESS;
 	} else if (s->is == SEAT_MINE && !s->outdated && s->seat.epoch != s->let_go &&
 		   lease_is_valid()) {
-		s->entered = s->seat.epoch;
+		s->entered = s->last_entered = s->seat.epoch;
 		r = 0;
 	} else if (s->is == SEAT_OTHER) {
 		r = -EREMOTE;
