@@ -45,7 +45,7 @@ class Operations(GuideTest):
         self.run_guide("multipath", "address-add")
         new = [self.log_in("a", target, 3) for target in targets]
         self.run_guide("multipath", "address-check", wait=True)
-        self.assertIn("session would end", self.run_guide("multipath", "address-remove", statuses=[1]))
+        self.assertIn("a path to iqn.2026-11.com.example:data would end", self.run_guide("multipath", "address-remove", statuses=[1]))
         for session in old:
             self.initiators.tell("logout", session)
         soon(lambda: self.request(cmd="status")["sessions"] == len(kept + new))
