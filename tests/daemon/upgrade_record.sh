@@ -23,6 +23,7 @@ _(ms|ns|us)=
 ^lu:(since|options|writers.*|disk.caps.*|state.(born|ino|marked|file.version|tie.tie))=
 ^lu_counters:latency
 ^reactor_counters:
+^snapshot_chain:(from|seq)=
 ^session:(listen|ports|window|maxcmdsn|params.own_max_recv_dsl)=
 END
 fields() {
