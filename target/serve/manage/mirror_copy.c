@@ -272,8 +272,9 @@ static void sync_range(struct mirror *m, uint64_t off, uint64_t len, unsigned fl
 }
 
 /*
- * Without this, the copy's drive would idle until the next flush. Its other LUNs, such as a witness,
- * wait behind what the copy has queued. If hosts saturate that drive, that is one request at a time.
+ * Without this, the copy's drive would idle until the next flush. Its other LUNs, such as a
+ * witness, wait behind what the copy has queued. If hosts saturate that drive, that is one request
+ * at a time.
  */
 static void write_back(struct mirror *m, uint64_t off, uint64_t len)
 {
