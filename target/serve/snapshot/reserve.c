@@ -193,6 +193,19 @@ static dev_t location_device(const struct snapshot_set *s)
 	return dev;
 }
 
+void reserve_after_snapshot(struct snapshot_set *s)
+{
+	struct snapshot_summary summary;
+	dev_t dev;
+
+	snapshot_set_summary(s, &summary);
+	if (summary.scheduled > 1 || s->l->image)
+		return;
+	dev = location_device(s);
+	if (dev)
+		file_reclaim_offer(dev);
+}
+
 /*
  * r->avail lacks the cowblocks of files that are closed, as before a rollback, or were just opened.
  * No snapshot is deleted for those.
