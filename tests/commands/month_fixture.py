@@ -69,6 +69,9 @@ def poll(condition):
 
 
 class Month(ReferenceServer):
+    # The busiest day has about 150 writes to the volume. They would change most blocks of a smaller one, as ransomware does.
+    SIZES = ReferenceServer.SIZES | {"volume": 64 * M}
+
     def write_configuration(self):
         super().write_configuration()
         with self.config.open("a") as config:
