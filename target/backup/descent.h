@@ -30,23 +30,23 @@ struct descent {
 	bool has_base;		/* the LUN has the snapshot of the newest one */
 	struct lineage lineage;
 	enum { HOLD_NONE, HOLD_LAST, HOLD_ALL } hold;
-	char note[SNAPSHOT_TEXT_MAX]; /* why versions are held; or "" */
-	bool doubt;		      /* no command on this server explains that */
-	bool rewritten, restored;     /* as in the manifest, for this run */
+	char note[ERROR_TEXT_MAX]; /* why versions are held; or "" */
+	bool doubt;		   /* no command on this server explains that */
+	bool rewritten, restored;  /* as in the manifest, for this run */
 };
 
 /* Before the snapshot. */
-int descent_check_disk(struct descent *d, struct snapshot_error *e);
+int descent_check_disk(struct descent *d, struct error *e);
 /*
  * After a transfer without tracked changes. finished: the answer to "finish". full_reason: that of
  * the reader, or NULL.
  */
 int descent_check_contents(struct descent *d, const json_t *finished, const char *full_reason,
-			   struct snapshot_error *e);
+			   struct error *e);
 /* After a transfer of tracked changes, which only hosts can have made. */
 void descent_check_changes(struct descent *d, const json_t *finished);
 /* Completes the manifest, and stores the lineage. */
-int descent_before_commit(struct descent *d, json_t *manifest, struct snapshot_error *e);
-int descent_after_commit(struct descent *d, struct snapshot_error *e);
+int descent_before_commit(struct descent *d, json_t *manifest, struct error *e);
+int descent_after_commit(struct descent *d, struct error *e);
 
 #endif

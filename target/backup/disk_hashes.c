@@ -65,8 +65,7 @@ static uint64_t hash_next(struct hasher *h, uint64_t off, uint64_t end)
 	return len;
 }
 
-static int send_table(struct hasher *h, uint64_t index, struct destination *d,
-		      struct snapshot_error *e)
+static int send_table(struct hasher *h, uint64_t index, struct destination *d, struct error *e)
 {
 	const uint64_t start = index * TABLE_BYTES, end = min_u64(start + TABLE_BYTES, h->size);
 	struct frame f = { FRAME_HASHES, index, .payload = (const uint8_t *)h->hashes };
@@ -83,7 +82,7 @@ static int send_table(struct hasher *h, uint64_t index, struct destination *d,
 }
 
 int disk_hashes_send(const struct store *disk, uint64_t size, struct destination *d,
-		     struct snapshot_error *e)
+		     struct error *e)
 {
 	uint8_t *buf = aligned_alloc(4096, READ_BYTES);
 	struct hasher *h = buf ? calloc(1, sizeof(*h)) : NULL;

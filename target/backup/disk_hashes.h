@@ -11,6 +11,6 @@
  * that matches nothing. Blocks, on the job's thread. Errors are those of destination_send().
  */
 int disk_hashes_send(const struct store *disk, uint64_t size, struct destination *d,
-		     struct snapshot_error *e);
+		     struct error *e);
 
 #endif

@@ -54,7 +54,7 @@ bool backup_history_is_other_disk(const struct config_backup *b, const char *lun
 /* False if the destination's answer is from another disk than that of the last success. */
 bool backup_history_is_medium(const struct config_backup *b, const json_t *answer);
 /* A new item for "skipped". */
-json_t *backup_skip_json(const char *lun, bool unavailable, const struct snapshot_error *why);
+json_t *backup_skip_json(const char *lun, bool unavailable, const struct error *why);
 
 /* Counts an attempt. r, which may be NULL, gets what it needs of earlier runs. */
 void backup_history_begin(const struct config_backup *b, struct backup_run *r);
@@ -62,10 +62,9 @@ void backup_history_begin(const struct config_backup *b, struct backup_run *r);
 void backup_history_ended(const struct backup_run *r, int64_t duration);
 /* The newest version of a LUN is unusable. good: the time of its newest good one; or 0. */
 void backup_history_lun_failed(const struct config_backup *b, const char *lun, uint64_t good,
-			       const struct snapshot_error *e);
+			       const struct error *e);
 /* Also logs it. Follows backup_history_begin(), or reports that the destination is unusable. */
-void backup_history_failed(const struct config_backup *b, const struct snapshot_error *e,
-			   bool cancelled);
+void backup_history_failed(const struct config_backup *b, const struct error *e, bool cancelled);
 /* Notes which of a LUN's versions (repository/versions.h) are damaged. True: that is new. */
 bool backup_history_damage(const struct config_backup *b, const char *lun, const json_t *versions);
 /* The entry with a new serial, as a new reference; NULL: the job has none. */

@@ -33,7 +33,7 @@ static bool must_end(const struct snapshot_job *j, enum mirror_state state)
 	return state > MIRROR_OFFERED || j->cancel;
 }
 
-static int run_move(struct snapshot_job *j, struct snapshot_error *e)
+static int run_move(struct snapshot_job *j, struct error *e)
 {
 	struct mirror *m = ((struct move_task *)j->rq.task)->mirror;
 	enum mirror_state state;
@@ -53,7 +53,7 @@ static int run_move(struct snapshot_job *j, struct snapshot_error *e)
 	if (state != MIRROR_FAILED)
 		snapshot_cancelled(e);
 	if (j->withdrawn)
-		snapshot_fail(e, 0, "failed", NULL, "the job was cancelled");
+		error_set(e, 0, "failed", NULL, "the job was cancelled");
 	while (mirror_stop(m) && !daemon_stops())
 		sleep(STOP_AGAIN_S);
 	mirror_discard(m);
@@ -68,7 +68,7 @@ static void free_move(struct snapshot_task *task)
 	free(task);
 }
 
-int live_move_start(struct lu *lu, struct store_place to, uint64_t *job, struct snapshot_error *e)
+int live_move_start(struct lu *lu, struct store_place to, uint64_t *job, struct error *e)
 {
 	struct snapshot_request rq = { SNAPSHOT_TASK, { lu->snapshots }, 1 };
 	struct move_task *t = calloc(1, sizeof(*t));
@@ -91,27 +91,25 @@ int live_move_start(struct lu *lu, struct store_place to, uint64_t *job, struct 
 	return err;
 }
 
-static int not_moving(const struct lu *lu, struct snapshot_error *e)
+static int not_moving(const struct lu *lu, struct error *e)
 {
-	return snapshot_fail(e, -ENOENT, "not_found", NULL, "LUN %s is not being moved",
-			     lu->id.name);
+	return error_set(e, -ENOENT, "not_found", NULL, "LUN %s is not being moved", lu->id.name);
 }
 
-int live_move_find(struct lu *lu, const char *path, uint64_t *job, struct snapshot_error *e)
+int live_move_find(struct lu *lu, const char *path, uint64_t *job, struct error *e)
 {
 	struct mirror *m = mirror_of(lu);
 	int err = m ? 0 : not_moving(lu, e);
 
 	if (m && strcmp(mirror_path(m), path) != 0)
-		err = snapshot_fail(e, -EBUSY, "refused", "stop that with 'holdfast job cancel'",
-				    "LUN %s is being moved to %s", lu->id.name, mirror_path(m));
+		err = error_set(e, -EBUSY, "refused", "stop that with 'holdfast job cancel'",
+				"LUN %s is being moved to %s", lu->id.name, mirror_path(m));
 	*job = m ? mirror_job(m) : 0;
 	mirror_put(m);
 	return err;
 }
 
-int live_move_offer(struct lu *lu, const char *path, const char *snapshots_dir,
-		    struct snapshot_error *e)
+int live_move_offer(struct lu *lu, const char *path, const char *snapshots_dir, struct error *e)
 {
 	struct mirror *m = mirror_of(lu);
 	struct config_lun next = *lu->snapshots->l;

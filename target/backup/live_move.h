@@ -13,10 +13,9 @@
 #include "target/serve/snapshot/snapshot.h"
 
 /* These two do not block. `to` is overwritten. */
-int live_move_start(struct lu *lu, struct store_place to, uint64_t *job, struct snapshot_error *e);
-int live_move_find(struct lu *lu, const char *path, uint64_t *job, struct snapshot_error *e);
+int live_move_start(struct lu *lu, struct store_place to, uint64_t *job, struct error *e);
+int live_move_find(struct lu *lu, const char *path, uint64_t *job, struct error *e);
 /* Lets a reload give the LUN the complete copy, which is at `path` by now. May block. */
-int live_move_offer(struct lu *lu, const char *path, const char *snapshots_dir,
-		    struct snapshot_error *e);
+int live_move_offer(struct lu *lu, const char *path, const char *snapshots_dir, struct error *e);
 
 #endif

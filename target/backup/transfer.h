@@ -14,6 +14,6 @@ struct transfer {
 	uint64_t read;	      /* result: bytes */
 };
 
-int transfer_run(struct transfer *t, struct snapshot_error *e);
+int transfer_run(struct transfer *t, struct error *e);
 
 #endif

@@ -21,7 +21,7 @@
  * on the job's thread. Returns 0, or the last error; one witness does not stop the others.
  */
 int backup_witnesses(const struct backup_run *run, const char *version, const struct transfer *t,
-		     struct snapshot_error *e);
+		     struct error *e);
 bool backup_is_witness_directory(const char *name);
 /* Whether l is a witness that the job's runs save on a server. Both may be NULL. */
 bool backup_saves_witness(const struct config_backup *job, const struct config_lun *l);

@@ -25,7 +25,7 @@ static json_t *started(const struct control_request *rq, uint64_t job)
 
 json_t *control_backup_run(struct control_request *rq)
 {
-	struct snapshot_error e;
+	struct error e;
 	uint64_t job;
 
 	return backup_start_run(control_text(rq, "source") ?: "", rq->force,
@@ -40,7 +40,7 @@ json_t *control_backup_request(struct control_request *rq)
 	struct backup_request what = { control_text(rq, "source") ?: "", control_text(rq, "name"),
 				       control_text(rq, "version"),
 				       .reader = control_text(rq, "reader") };
-	struct snapshot_error e;
+	struct error e;
 	uint64_t job;
 
 	if (!text_seconds(age, &what.min_age) || what.min_age > MIN_AGE_MAX_S)
@@ -65,7 +65,7 @@ json_t *control_backup_restore(struct control_request *rq)
 					 .new_device = control_flag(rq, "new_device"),
 					 .new_identity = control_flag(rq, "new_identity"),
 					 .no_snapshot = control_flag(rq, "no_snapshot") };
-	struct snapshot_error e;
+	struct error e;
 	uint64_t job;
 
 	return backup_start_restore(&what, &into, &job, &e) ? control_snapshot_error(&e)
@@ -88,7 +88,7 @@ json_t *control_backup_fill(struct control_request *rq)
 					     control_text(rq, "version"),
 					     .reader = control_text(rq, "reader") };
 	const struct backup_move move = move_of(rq);
-	struct snapshot_error e;
+	struct error e;
 	uint64_t job;
 
 	return backup_start_fill(&what, rq->lu->snapshots, &move, &job, &e)
@@ -99,7 +99,7 @@ json_t *control_backup_fill(struct control_request *rq)
 json_t *control_lun_moved(struct control_request *rq)
 {
 	const struct backup_move move = move_of(rq);
-	struct snapshot_error e;
+	struct error e;
 
 	return backup_adopt_copy(rq->lu->snapshots, &move, &e) ? control_snapshot_error(&e)
 							       : control_answer(json_object());
@@ -110,7 +110,7 @@ json_t *control_lun_mirror(struct control_request *rq)
 	const struct store_place to = { .path = control_text(rq, "path"),
 					.offset = (uint64_t)control_number(rq, "data_offset"),
 					.raw = true };
-	struct snapshot_error e;
+	struct error e;
 	uint64_t job;
 
 	if (*to.path != '/')
@@ -128,7 +128,7 @@ json_t *control_lun_mirror(struct control_request *rq)
 
 json_t *control_lun_mirrored(struct control_request *rq)
 {
-	struct snapshot_error e;
+	struct error e;
 
 	if (live_move_offer(rq->lu, control_text(rq, "path"), control_text(rq, "snapshots_dir"),
 			    &e))

@@ -101,7 +101,7 @@ static json_t *cmd_top(struct control_request *rq)
 static json_t *cmd_notify_test(struct control_request *rq)
 {
 	struct config *cfg = config_share(daemon_cfg());
-	struct snapshot_error e;
+	struct error e;
 	json_t *sent;
 
 	visit_end(rq->visit); /* a slow command must not delay the closing of LUNs */

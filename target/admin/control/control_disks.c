@@ -267,7 +267,7 @@ static json_t *check_idle(const struct lu *lu, bool may_be_reserved, bool *reser
 json_t *control_lun_delete(struct control_request *rq)
 {
 	const char *file = control_text(rq, "file");
-	struct snapshot_error e;
+	struct error e;
 	const bool shared = daemon_cfg()->text.shared;
 	json_t *error, *result;
 	char *record = NULL;
@@ -292,7 +292,7 @@ json_t *control_lun_delete(struct control_request *rq)
 
 json_t *control_lun_purge(struct control_request *rq)
 {
-	struct snapshot_error e;
+	struct error e;
 	int r;
 
 	visit_end(rq->visit);

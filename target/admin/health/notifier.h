@@ -21,7 +21,7 @@
 #include <stdint.h>
 
 struct config;
-struct snapshot_error;
+struct error;
 
 /*
  * status: query_status_json(), which is only called if there is a channel. Returns the milliseconds
@@ -36,6 +36,6 @@ json_t *notifier_json(void);
  * Sends a test message on each configured channel, and calls alive() every second. Returns their
  * names as a new list; or NULL, with a failure in *e, whose text is empty if memory is out.
  */
-json_t *notifier_test(const struct config *cfg, void (*alive)(void), struct snapshot_error *e);
+json_t *notifier_test(const struct config *cfg, void (*alive)(void), struct error *e);
 
 #endif

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 
 struct config;
-struct snapshot_error;
+struct error;
 
 enum notify_channel { NOTIFY_COMMAND, NOTIFY_MAIL, NOTIFY_WEBHOOK, NOTIFY_CHANNELS };
 extern const char *const notify_channel_names[NOTIFY_CHANNELS];
@@ -27,9 +27,8 @@ struct notification {
 bool notify_is_configured(const struct config *cfg, enum notify_channel channel);
 /* Takes at most 30 s. Returns 0, or -errno with *e set. */
 int notify_send(const struct config *cfg, enum notify_channel channel, const struct notification *n,
-		const atomic_bool *cancel, struct snapshot_error *e);
+		const atomic_bool *cancel, struct error *e);
 /* The same for a GET request to the heartbeat URL. */
-int notify_send_heartbeat(const struct config *cfg, const atomic_bool *cancel,
-			  struct snapshot_error *e);
+int notify_send_heartbeat(const struct config *cfg, const atomic_bool *cancel, struct error *e);
 
 #endif

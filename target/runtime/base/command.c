@@ -182,7 +182,7 @@ static int await_exit(const struct shell_command *c, pid_t pid, struct output ou
 }
 
 static int report(const struct shell_command *c, int r, int status, const char *errors,
-		  struct snapshot_error *e)
+		  struct error *e)
 {
 	char how[96], lun[LU_NAME_MAX + 8] = "";
 
@@ -207,7 +207,7 @@ static int report(const struct shell_command *c, int r, int status, const char *
 	return r ? r : -EIO;
 }
 
-int shell_command_run(struct shell_command *c, struct snapshot_error *e)
+int shell_command_run(struct shell_command *c, struct error *e)
 {
 	struct output out[2] = { { .fds = { -1, -1 }, .raw = c->raw, .raw_left = c->raw_size },
 				 { .fds = { -1, -1 }, .join = true } };

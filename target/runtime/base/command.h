@@ -35,7 +35,7 @@ struct shell_command {
  * error. After the timeout (-ETIMEDOUT) or a cancel (-ECANCELED) its process group is killed, and
  * not waited for.
  */
-int shell_command_run(struct shell_command *c, struct snapshot_error *e);
+int shell_command_run(struct shell_command *c, struct error *e);
 
 /*
  * Starts argv[0], searched in PATH, in its own process group. fds are its standard input, output

@@ -5,8 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-int snapshot_fail(struct snapshot_error *e, int err, const char *code, const char *hint,
-		  const char *fmt, ...)
+int error_set(struct error *e, int err, const char *code, const char *hint, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -18,8 +17,7 @@ int snapshot_fail(struct snapshot_error *e, int err, const char *code, const cha
 	return err;
 }
 
-int snapshot_io_error(struct snapshot_error *e, int err, const char *verb, const char *path)
+int error_set_io(struct error *e, int err, const char *verb, const char *path)
 {
-	return snapshot_fail(e, err, "failed", NULL, "cannot %s %s: %s", verb, path,
-			     strerror(-err));
+	return error_set(e, err, "failed", NULL, "cannot %s %s: %s", verb, path, strerror(-err));
 }

@@ -6,20 +6,20 @@
 #ifndef TARGET_BASE_ERROR_H
 #define TARGET_BASE_ERROR_H
 
-enum { SNAPSHOT_TEXT_MAX = 512 };
+enum { ERROR_TEXT_MAX = 512 };
 
-struct snapshot_error {
+struct error {
 	const char *code; /* static; as in control_error(): "refused", "not_found", ... */
 	const char *hint; /* static: what to do; or NULL */
-	char text[SNAPSHOT_TEXT_MAX];
+	char text[ERROR_TEXT_MAX];
 	/* Of a job for several LUNs: 1 + the index of the LUN that has failed; or 0. */
 	unsigned culprit;
 };
 
 /* Fills in e and returns err. code and hint are static. Does not block. */
-int snapshot_fail(struct snapshot_error *e, int err, const char *code, const char *hint,
-		  const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+int error_set(struct error *e, int err, const char *code, const char *hint, const char *fmt, ...)
+	__attribute__((format(printf, 5, 6)));
 /* "cannot VERB PATH: error". Returns err. */
-int snapshot_io_error(struct snapshot_error *e, int err, const char *verb, const char *path);
+int error_set_io(struct error *e, int err, const char *verb, const char *path);
 
 #endif

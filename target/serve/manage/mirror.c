@@ -91,7 +91,7 @@ static struct mirror *mirror_alloc(struct lu *lu, struct store_place to)
 	return NULL;
 }
 
-int mirror_new(struct lu *lu, struct store_place to, struct mirror **out, struct snapshot_error *e)
+int mirror_new(struct lu *lu, struct store_place to, struct mirror **out, struct error *e)
 {
 	const bool is_local = !strcmp(opening_lun(lu->opening)->backend, "file");
 	const char *obstacle = NULL;
@@ -110,9 +110,8 @@ int mirror_new(struct lu *lu, struct store_place to, struct mirror **out, struct
 	}
 	pthread_mutex_unlock(&mirrors_lock);
 	if (obstacle)
-		return snapshot_fail(e, -EBUSY, "refused", NULL, "LUN %s %s", lu->id.name,
-				     obstacle);
-	return *out ? 0 : snapshot_fail(e, -ENOMEM, "internal", NULL, "out of memory");
+		return error_set(e, -EBUSY, "refused", NULL, "LUN %s %s", lu->id.name, obstacle);
+	return *out ? 0 : error_set(e, -ENOMEM, "internal", NULL, "out of memory");
 }
 
 /* The caller has a reference. */
@@ -169,7 +168,7 @@ uint64_t mirror_job(const struct mirror *m)
 	return m->job;
 }
 
-enum mirror_state mirror_state(struct mirror *m, struct snapshot_error *e)
+enum mirror_state mirror_state(struct mirror *m, struct error *e)
 {
 	enum mirror_state state;
 
@@ -237,7 +236,7 @@ static void name_successor(struct mirror *m)
 }
 
 int mirror_offer(struct mirror *m, const struct config_lun *next, const char *data_dir,
-		 struct snapshot_error *e)
+		 struct error *e)
 {
 	enum mirror_state state;
 
@@ -246,13 +245,13 @@ int mirror_offer(struct mirror *m, const struct config_lun *next, const char *da
 	if (state == MIRROR_FAILED)
 		return -EIO;
 	if (state == MIRROR_COPYING || state == MIRROR_HANDED_OVER || !is_open_copy(m, next->path))
-		return snapshot_fail(e, -EINVAL, "refused", NULL,
-				     "%s is not a complete copy of LUN %s", next->path, next->name);
+		return error_set(e, -EINVAL, "refused", NULL, "%s is not a complete copy of LUN %s",
+				 next->path, next->name);
 	if (state == MIRROR_OFFERED)
 		return 0;
 	if (!snapshot_follow_begin(m->snapshots))
-		return snapshot_fail(e, -EBUSY, "conflict", "wait until that has ended",
-				     "another job of LUN %s is in progress", next->name);
+		return error_set(e, -EBUSY, "conflict", "wait until that has ended",
+				 "another job of LUN %s is in progress", next->name);
 	m->holds_snapshots = true;
 	prepare_offer(m, next, data_dir);
 	name_successor(m);
@@ -264,7 +263,7 @@ int mirror_offer(struct mirror *m, const struct config_lun *next, const char *da
 
 bool mirror_is_offered(const struct lu *lu)
 {
-	struct snapshot_error unused;
+	struct error unused;
 	struct mirror *m;
 	bool offered;
 
@@ -277,7 +276,7 @@ bool mirror_is_offered(const struct lu *lu)
 
 bool mirror_find_offered(char lun[MIRROR_LUN_MAX])
 {
-	struct snapshot_error unused;
+	struct error unused;
 	struct mirror *m;
 
 	*lun = '\0';

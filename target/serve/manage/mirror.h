@@ -40,7 +40,7 @@ enum mirror_state {
  * The caller keeps lu alive during these two, which do not block. Both return a reference. `to` is
  * overwritten: a device, or a file whose name ends with CONFIG_MOVING_SUFFIX.
  */
-int mirror_new(struct lu *lu, struct store_place to, struct mirror **out, struct snapshot_error *e);
+int mirror_new(struct lu *lu, struct store_place to, struct mirror **out, struct error *e);
 struct mirror *mirror_of(const struct lu *lu); /* NULL: it has none */
 /* These two also on a reactor. */
 void mirror_get(struct mirror *m);
@@ -51,7 +51,7 @@ const char *mirror_path(const struct mirror *m);
 void mirror_set_job(struct mirror *m, uint64_t job);
 uint64_t mirror_job(const struct mirror *m);
 /* e gets the reason for MIRROR_FAILED. Its code is "backend" if the LU's disk is to blame. */
-enum mirror_state mirror_state(struct mirror *m, struct snapshot_error *e);
+enum mirror_state mirror_state(struct mirror *m, struct error *e);
 /* done reaches total only with MIRROR_CURRENT. */
 void mirror_progress(struct mirror *m, uint64_t *done, uint64_t *total);
 
@@ -65,7 +65,7 @@ void mirror_step(struct mirror *m);
  * taken from now on. -EBUSY: a snapshot job is running, and nothing has changed.
  */
 int mirror_offer(struct mirror *m, const struct config_lun *next, const char *data_dir,
-		 struct snapshot_error *e);
+		 struct error *e);
 bool mirror_is_offered(const struct lu *lu); /* does not block */
 /* Whether any copy is offered. Then it writes the name of its LUN. Does not block. */
 bool mirror_find_offered(char lun[MIRROR_LUN_MAX]);

@@ -43,7 +43,7 @@ struct mirror {
 	pthread_mutex_t lock; /* never held across I/O */
 	pthread_cond_t changed;
 	enum mirror_state state;
-	struct snapshot_error error;
+	struct error error;
 	atomic_bool failed;
 	uint64_t copied;	   /* the present step is [copied, step_end), which may be empty */
 	_Atomic uint64_t step_end; /* it can also go back */
@@ -61,7 +61,7 @@ struct mirror {
 
 /* ---- mirror_store.c -------------------------------------------------------------------------- */
 
-/* Ends the mirror, unless it has ended. code: as in struct snapshot_error. Any thread. */
+/* Ends the mirror, unless it has ended. code: as in struct error. Any thread. */
 void mirror_fail(struct mirror *m, const char *code, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 /* These end the mirror after an error. data NULL: zeroes. */

@@ -173,7 +173,7 @@ bool chain_may_be_stored(const struct snapshot_set *s)
 }
 
 static int store(const struct snapshot_set *s, struct record *r, const struct change_map *map,
-		 struct snapshot_error *e)
+		 struct error *e)
 {
 	char path[PATH_MAX];
 	int err;
@@ -182,7 +182,7 @@ static int store(const struct snapshot_set *s, struct record *r, const struct ch
 	memcpy(r->uuid, s->uuid, sizeof(r->uuid));
 	err = record_write(path, r, map);
 	err = err ? err : state_sync_dir(path);
-	return err ? snapshot_io_error(e, err, "write", path) : 0;
+	return err ? error_set_io(e, err, "write", path) : 0;
 }
 
 static void log_broken(const struct snapshot_set *s, enum chain_break why)
@@ -198,7 +198,7 @@ static void chain_break(struct snapshot_set *s, enum chain_break why)
 	log_broken(s, why);
 }
 
-int chain_break_stored(struct snapshot_set *s, enum chain_break why, struct snapshot_error *e)
+int chain_break_stored(struct snapshot_set *s, enum chain_break why, struct error *e)
 {
 	struct record r = { .began = why };
 
@@ -453,7 +453,7 @@ static void fingerprint_at_close(const struct snapshot_set *s, char out[SNAPSHOT
 static void store_at_close(struct snapshot_set *s, bool flushed)
 {
 	struct chain *c = chain_of(s);
-	struct snapshot_error e;
+	struct error e;
 	struct record r;
 
 	if (c->id)
@@ -548,7 +548,7 @@ void chain_stop_if_unused(struct snapshot_set *s)
 
 void local_tidy(struct snapshot_set *s)
 {
-	struct snapshot_error e;
+	struct error e;
 	struct temporary *t;
 
 	if (catalog_lock(s, &e))

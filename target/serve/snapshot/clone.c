@@ -17,15 +17,14 @@
 #include "target/serve/snapshot/restore.h"
 #include "target/state/state_file.h"
 
-static int exists(struct snapshot_error *e, const char *path)
+static int exists(struct error *e, const char *path)
 {
-	return snapshot_fail(e, -EEXIST, "exists", "choose another name, or remove the file",
-			     "%s exists already", path);
+	return error_set(e, -EEXIST, "exists", "choose another name, or remove the file",
+			 "%s exists already", path);
 }
 
 /* Beside the origin's file, where it can share blocks; or in data_dir. */
-static int choose_path(const struct snapshot_job *j, char path[SNAPSHOT_PATH_MAX],
-		       struct snapshot_error *e)
+static int choose_path(const struct snapshot_job *j, char path[SNAPSHOT_PATH_MAX], struct error *e)
 {
 	const struct snapshot_set *s = j->rq.sets[0];
 	const char *name = j->rq.clone, *home = s->data_dir;
@@ -33,15 +32,15 @@ static int choose_path(const struct snapshot_job *j, char path[SNAPSHOT_PATH_MAX
 	struct stat st = { 0 };
 
 	if (s->l->path && stat(s->l->path, &st) && errno != ENOENT)
-		return snapshot_io_error(e, -errno, "find", s->l->path);
+		return error_set_io(e, -errno, "find", s->l->path);
 	if (S_ISREG(st.st_mode)) {
 		snprintf(origin, sizeof(origin), "%s", s->l->path);
 		home = dirname(origin);
 	}
 	if (!realpath(home, dir))
-		return snapshot_io_error(e, -errno, "find", home);
+		return error_set_io(e, -errno, "find", home);
 	if (snprintf(path, SNAPSHOT_PATH_MAX, "%s/%s.img", dir, name) >= SNAPSHOT_PATH_MAX)
-		return snapshot_io_error(e, -ENAMETOOLONG, "create a file in", dir);
+		return error_set_io(e, -ENAMETOOLONG, "create a file in", dir);
 	return lstat(path, &st) ? 0 : exists(e, path);
 }
 
@@ -60,8 +59,7 @@ static int open_temporary(const char *dir, const char *path, char source[PATH_MA
 	return fd;
 }
 
-static int fill(struct snapshot_reader *r, struct restore *t, const char *source,
-		struct snapshot_error *e)
+static int fill(struct snapshot_reader *r, struct restore *t, const char *source, struct error *e)
 {
 	int err;
 
@@ -69,7 +67,7 @@ static int fill(struct snapshot_reader *r, struct restore *t, const char *source
 	file_hint_extent_size(t->to.fd);
 	file_set_created(t->to.fd);
 	if (ftruncate(t->to.fd, (off_t)t->to.size))
-		return snapshot_io_error(e, -errno, "create", t->name);
+		return error_set_io(e, -errno, "create", t->name);
 	err = snapshot_restore_may_go_on(t, e);
 	if (err || t->job->rq.dry_run)
 		return err;
@@ -78,11 +76,11 @@ static int fill(struct snapshot_reader *r, struct restore *t, const char *source
 		return err;
 	if (linkat(AT_FDCWD, source, AT_FDCWD, t->name, AT_SYMLINK_FOLLOW))
 		return errno == EEXIST ? exists(e, t->name)
-				       : snapshot_io_error(e, -errno, "create", t->name);
+				       : error_set_io(e, -errno, "create", t->name);
 	err = fsync(t->to.fd) ? -errno : state_sync_dir(t->name);
 	if (err) {
 		unlink(t->name);
-		return snapshot_io_error(e, err, "write", t->name);
+		return error_set_io(e, err, "write", t->name);
 	}
 	if (!t->job->rq.task)
 		log_info("event=snapshot_cloned lun=%s snapshot=%s path=%s method=%s",
@@ -92,7 +90,7 @@ static int fill(struct snapshot_reader *r, struct restore *t, const char *source
 }
 
 int snapshot_restore_new(struct snapshot_job *j, struct snapshot_reader *r, const char *path,
-			 uint64_t size, struct snapshot_error *e)
+			 uint64_t size, struct error *e)
 {
 	struct restore t = { .job = j, .name = path, .fresh = true };
 	char source[PATH_MAX], *dir = path_dir(path);
@@ -102,7 +100,7 @@ int snapshot_restore_new(struct snapshot_job *j, struct snapshot_reader *r, cons
 	t.to.size = t.total = size > r->info.size ? size : r->info.size;
 	t.to.fd = open_temporary(dir, path, source, &named);
 	if (t.to.fd < 0) {
-		err = snapshot_io_error(e, -errno, "create a file in", dir);
+		err = error_set_io(e, -errno, "create a file in", dir);
 	} else {
 		err = fill(r, &t, source, e);
 		if (named)
@@ -113,7 +111,7 @@ int snapshot_restore_new(struct snapshot_job *j, struct snapshot_reader *r, cons
 	return err;
 }
 
-int snapshot_local_clone(struct snapshot_job *j, struct snapshot_error *e)
+int snapshot_local_clone(struct snapshot_job *j, struct error *e)
 {
 	char path[SNAPSHOT_PATH_MAX];
 	struct snapshot_reader *r;

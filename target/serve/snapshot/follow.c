@@ -27,7 +27,7 @@ void snapshot_follow_cancel(struct snapshot_set *s)
 void snapshot_follow_prepare(struct snapshot_set *s, const struct config_lun *next,
 			     const char *data_dir)
 {
-	struct snapshot_error e;
+	struct error e;
 	struct chain *c;
 	int err;
 

@@ -94,7 +94,7 @@ struct catalog {
 };
 
 /* Locks the catalog, and loads it if necessary. After an error it is not locked. */
-int catalog_lock(struct snapshot_set *s, struct snapshot_error *e);
+int catalog_lock(struct snapshot_set *s, struct error *e);
 void catalog_unlock(struct snapshot_set *s);
 /* Whether the snapshots may be in another directory than the one for the LUN's path. */
 bool catalog_has_moved(const struct snapshot_set *s);
@@ -107,18 +107,17 @@ void catalog_existing_dir(const struct catalog *c, char out[CATALOG_DIR_MAX]);
 /* The rest needs the lock. */
 struct entry *catalog_find(const struct catalog *c, const char *name);
 /* Checks that no file has this name. Unless dry_run is set, it stores the snapshot as pending. */
-int catalog_begin(struct snapshot_set *s, const struct entry *n, bool dry_run,
-		  struct snapshot_error *e);
+int catalog_begin(struct snapshot_set *s, const struct entry *n, bool dry_run, struct error *e);
 /* A pending snapshot whose record and data are durable becomes complete. */
-int catalog_commit(struct catalog *c, const struct entry *n, struct snapshot_error *e);
+int catalog_commit(struct catalog *c, const struct entry *n, struct error *e);
 /* Takes a snapshot whose data is gone from the list. Its map stays for catalog_tidy(). */
-int catalog_forget(struct catalog *c, struct entry *n, struct snapshot_error *e);
+int catalog_forget(struct catalog *c, struct entry *n, struct error *e);
 /*
  * Writes the backups' bookmarks, and the maps since, to the directory that the LUN has with the
  * section `next` and that data_dir, unless this is the present one.
  */
 int catalog_copy_bookmarks(struct snapshot_set *s, const struct config_lun *next,
-			   const char *data_dir, struct snapshot_error *e);
+			   const char *data_dir, struct error *e);
 /* Drops old bookmarks, and folds the maps of deleted snapshots into their successors. */
 void catalog_tidy(struct catalog *c, uint64_t open_temporary);
 /*
@@ -167,7 +166,7 @@ bool chain_may_be_stored(const struct snapshot_set *s);
 /* Whether the LUN's path, if it has one, leads to the store that is open. The set is entered. */
 bool chain_store_is_at_path(const struct snapshot_set *s);
 /* For an offline LUN whose store is about to change. */
-int chain_break_stored(struct snapshot_set *s, enum chain_break why, struct snapshot_error *e);
+int chain_break_stored(struct snapshot_set *s, enum chain_break why, struct error *e);
 /*
  * Stops tracking if the LUN has no snapshots, and none is being created. With the catalog's lock.
  */
@@ -223,14 +222,14 @@ uint64_t local_extent(const struct store *s, uint64_t off, uint64_t size, bool *
 
 /* As in struct snapshot_provider. */
 int local_read(struct snapshot_set *s, const char *name, const char *since,
-	       struct snapshot_reader **out, struct snapshot_error *e);
-int local_prepare(struct snapshot_member *m, struct snapshot_error *e);
-int local_instant(struct snapshot_member *m, struct snapshot_error *e);
-int local_instant_wait(struct snapshot_member *m, struct snapshot_error *e);
+	       struct snapshot_reader **out, struct error *e);
+int local_prepare(struct snapshot_member *m, struct error *e);
+int local_instant(struct snapshot_member *m, struct error *e);
+int local_instant_wait(struct snapshot_member *m, struct error *e);
 void local_resumed(struct snapshot_member *m);
-int local_work(struct snapshot_member *m, struct snapshot_error *e);
-int local_sync(struct snapshot_member *m, struct snapshot_error *e);
-int local_commit(struct snapshot_member *m, struct snapshot_error *e);
+int local_work(struct snapshot_member *m, struct error *e);
+int local_sync(struct snapshot_member *m, struct error *e);
+int local_commit(struct snapshot_member *m, struct error *e);
 void local_finish(struct snapshot_member *m, bool keep);
 
 #endif

@@ -35,9 +35,9 @@ struct draft {
 	bool committed; /* it is in the catalog */
 };
 
-static int closed(const struct snapshot_member *m, struct snapshot_error *e)
+static int closed(const struct snapshot_member *m, struct error *e)
 {
-	return snapshot_fail(e, -ECANCELED, "failed", NULL, "LUN %s was closed", m->config->name);
+	return error_set(e, -ECANCELED, "failed", NULL, "LUN %s was closed", m->config->name);
 }
 
 /* ---- flushes, before the `create` command ---------------------------------------------------- */
@@ -73,7 +73,7 @@ static void flush_here(struct msg *m)
 	backend_submit(f->set->lu->be, &f->io);
 }
 
-static int flush_start(struct snapshot_member *m, struct snapshot_error *e)
+static int flush_start(struct snapshot_member *m, struct error *e)
 {
 	struct draft *d = m->priv;
 	struct flush *f = calloc(1, sizeof(*f));
@@ -96,7 +96,7 @@ static int flush_start(struct snapshot_member *m, struct snapshot_error *e)
 	return 0;
 }
 
-static int flush_wait(struct snapshot_member *m, uint64_t until_ms, struct snapshot_error *e)
+static int flush_wait(struct snapshot_member *m, uint64_t until_ms, struct error *e)
 {
 	struct flush *f = ((struct draft *)m->priv)->flush;
 
@@ -104,11 +104,11 @@ static int flush_wait(struct snapshot_member *m, uint64_t until_ms, struct snaps
 		if (m->job->cancel)
 			return closed(m, e);
 		if (reactor_now_ms() >= until_ms)
-			return snapshot_fail(e, -ETIMEDOUT, "failed", NULL,
-					     "the flush of LUN %s did not end in time",
-					     m->config->name);
+			return error_set(e, -ETIMEDOUT, "failed", NULL,
+					 "the flush of LUN %s did not end in time",
+					 m->config->name);
 	}
-	return f->io.result ? snapshot_io_error(e, f->io.result, "flush LUN", m->config->name) : 0;
+	return f->io.result ? error_set_io(e, f->io.result, "flush LUN", m->config->name) : 0;
 }
 
 /* ---- space ----------------------------------------------------------------------------------- */
@@ -151,7 +151,7 @@ static uint64_t copy_size(const struct config_lun *l, uint64_t size, uint64_t ro
 }
 
 /* Sets *floor to the free space below which a capture gives up. */
-static int check_space(struct snapshot_member *m, uint64_t *floor, struct snapshot_error *e)
+static int check_space(struct snapshot_member *m, uint64_t *floor, struct error *e)
 {
 	static const char hint[] = "delete snapshots, or change snapshots.reserve or snapshots.dir";
 	struct snapshot_need *need = m->job->needs;
@@ -164,7 +164,7 @@ static int check_space(struct snapshot_member *m, uint64_t *floor, struct snapsh
 	catalog_existing_dir(catalog_of(m->set), dir);
 	err = stat(dir, &st) ? -errno : local_space(dir, &avail, &total);
 	if (err && err != -ENOSYS && err != -ENOENT)
-		return snapshot_io_error(e, err, "read the free space of", dir);
+		return error_set_io(e, err, "read the free space of", dir);
 	if (err || !total)
 		return 0;
 	reserve = snapshot_reserve(m->config, total);
@@ -174,10 +174,9 @@ static int check_space(struct snapshot_member *m, uint64_t *floor, struct snapsh
 	if (m->info.method == SNAPSHOT_TEMPORARY && m->job->rq.scheduled)
 		reserve = *floor = reserve / 10;
 	if (avail < reserve)
-		return snapshot_fail(e, -ENOSPC, "refused", hint,
-				     "%s has %s free, which is below the reserve of %s", dir,
-				     size_text(avail, a, sizeof(a)),
-				     size_text(reserve, b, sizeof(b)));
+		return error_set(e, -ENOSPC, "refused", hint,
+				 "%s has %s free, which is below the reserve of %s", dir,
+				 size_text(avail, a, sizeof(a)), size_text(reserve, b, sizeof(b)));
 	if (m->info.method != SNAPSHOT_COPY)
 		return 0;
 	for (unsigned i = 0; i < m->index; i++)
@@ -187,11 +186,11 @@ static int check_space(struct snapshot_member *m, uint64_t *floor, struct snapsh
 	bytes += need[m->index].bytes;
 	if (bytes <= avail - reserve)
 		return 0;
-	return snapshot_fail(e, -ENOSPC, "refused",
-			     "a temporary snapshot needs space only for data that is overwritten",
-			     "a full copy takes %s, but %s has %s free and a reserve of %s",
-			     size_text(bytes, c, sizeof(c)), dir, size_text(avail, a, sizeof(a)),
-			     size_text(reserve, b, sizeof(b)));
+	return error_set(e, -ENOSPC, "refused",
+			 "a temporary snapshot needs space only for data that is overwritten",
+			 "a full copy takes %s, but %s has %s free and a reserve of %s",
+			 size_text(bytes, c, sizeof(c)), dir, size_text(avail, a, sizeof(a)),
+			 size_text(reserve, b, sizeof(b)));
 }
 
 /* ---- prepare --------------------------------------------------------------------------------- */
@@ -211,7 +210,7 @@ static void find_earlier_changes(const struct catalog *c, uint64_t base, struct 
 }
 
 /* Makes the draft and its files. In a dry run the data file has no name, or does not exist. */
-static int begin(struct snapshot_member *m, struct snapshot_error *e)
+static int begin(struct snapshot_member *m, struct error *e)
 {
 	const bool dry_run = m->job->rq.dry_run;
 	struct catalog *c = catalog_of(m->set);
@@ -248,14 +247,14 @@ static int begin(struct snapshot_member *m, struct snapshot_error *e)
 	catalog_path(c, d->n.name, ".part", path);
 	d->fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
 	if (d->fd < 0)
-		return snapshot_io_error(e, -errno, "create", path);
+		return error_set_io(e, -errno, "create", path);
 	/* It is of no use to anybody else, and must not outlast the daemon. */
 	if (m->info.method == SNAPSHOT_TEMPORARY)
 		unlink(path);
 	return 0;
 }
 
-static int end_old_temporary(struct snapshot_member *m, struct snapshot_error *e)
+static int end_old_temporary(struct snapshot_member *m, struct error *e)
 {
 	struct temporary *t = chain_temporary(m->set);
 	struct capture_status status;
@@ -265,8 +264,8 @@ static int end_old_temporary(struct snapshot_member *m, struct snapshot_error *e
 		return 0;
 	capture_status(t->capture, &status);
 	if (status.state != CAPTURE_BROKEN || t->refs > 2)
-		err = snapshot_fail(e, -EBUSY, "refused", "delete that one first",
-				    "LUN %s has a temporary snapshot already", m->config->name);
+		err = error_set(e, -EBUSY, "refused", "delete that one first",
+				"LUN %s has a temporary snapshot already", m->config->name);
 	else if (!m->job->rq.dry_run)
 		chain_end_temporary(m->set, t->id);
 	temporary_put(t);
@@ -274,7 +273,7 @@ static int end_old_temporary(struct snapshot_member *m, struct snapshot_error *e
 }
 
 /* The set is entered. */
-static int attach(struct snapshot_member *m, struct capture_options *o, struct snapshot_error *e)
+static int attach(struct snapshot_member *m, struct capture_options *o, struct error *e)
 {
 	struct draft *d = m->priv;
 
@@ -292,7 +291,7 @@ static int attach(struct snapshot_member *m, struct capture_options *o, struct s
 	return !d->capture || (o->temporary && !d->temporary) ? snapshot_no_memory(e) : 0;
 }
 
-int local_prepare(struct snapshot_member *m, struct snapshot_error *e)
+int local_prepare(struct snapshot_member *m, struct error *e)
 {
 	struct capture_options o = { .temporary = m->job->rq.temporary };
 	const struct config_snapshots *conf = &m->config->snapshots;
@@ -320,9 +319,9 @@ int local_prepare(struct snapshot_member *m, struct snapshot_error *e)
 		o.reflink = capture_prepare(s->lu->be, d->fd);
 	/* The command would take another disk, to which the changed blocks do not apply. */
 	if (m->info.method == SNAPSHOT_COMMAND && !chain_store_is_at_path(s))
-		err = snapshot_fail(e, -ESTALE, "refused", "'holdfast status' says what to do",
-				    "%s is no longer the disk that LUN %s serves", s->l->path,
-				    s->l->name);
+		err = error_set(e, -ESTALE, "refused", "'holdfast status' says what to do",
+				"%s is no longer the disk that LUN %s serves", s->l->path,
+				s->l->name);
 	snapshot_set_leave(s);
 	if (err)
 		return err;
@@ -348,7 +347,7 @@ int local_prepare(struct snapshot_member *m, struct snapshot_error *e)
 
 /* ---- the instant ----------------------------------------------------------------------------- */
 
-int local_instant(struct snapshot_member *m, struct snapshot_error *e)
+int local_instant(struct snapshot_member *m, struct error *e)
 {
 	struct draft *d = m->priv;
 
@@ -360,7 +359,7 @@ int local_instant(struct snapshot_member *m, struct snapshot_error *e)
 	return 0;
 }
 
-static int run_create(struct snapshot_member *m, unsigned timeout_ms, struct snapshot_error *e)
+static int run_create(struct snapshot_member *m, unsigned timeout_ms, struct error *e)
 {
 	struct draft *d = m->priv;
 	struct shell_command command = { .key = "create",
@@ -382,7 +381,7 @@ static int run_create(struct snapshot_member *m, unsigned timeout_ms, struct sna
 	return err;
 }
 
-int local_instant_wait(struct snapshot_member *m, struct snapshot_error *e)
+int local_instant_wait(struct snapshot_member *m, struct error *e)
 {
 	const uint64_t until_ms = m->job->pause_since + m->config->snapshots.max_pause * 1000ULL;
 	uint64_t now_ms;
@@ -395,9 +394,9 @@ int local_instant_wait(struct snapshot_member *m, struct snapshot_error *e)
 		return err;
 	now_ms = reactor_now_ms();
 	if (now_ms >= until_ms)
-		return snapshot_fail(e, -ETIMEDOUT, "failed", NULL,
-				     "snapshots.max_pause had passed before the command for LUN %s",
-				     m->config->name);
+		return error_set(e, -ETIMEDOUT, "failed", NULL,
+				 "snapshots.max_pause had passed before the command for LUN %s",
+				 m->config->name);
 	m->info.size = __atomic_load_n(&backend_caps(m->set->lu->be)->size, __ATOMIC_RELAXED);
 	return run_create(m, (unsigned)(until_ms - now_ms), e);
 }
@@ -417,7 +416,7 @@ void local_resumed(struct snapshot_member *m)
 /* ---- copy and commit ------------------------------------------------------------------------- */
 
 /* Takes over the capture's size and progress. Returns its error if it has broken. */
-static int check_capture(struct snapshot_member *m, struct snapshot_error *e)
+static int check_capture(struct snapshot_member *m, struct error *e)
 {
 	const struct draft *d = m->priv;
 	struct capture_status status;
@@ -430,12 +429,11 @@ static int check_capture(struct snapshot_member *m, struct snapshot_error *e)
 	}
 	if (status.state != CAPTURE_BROKEN)
 		return 0;
-	return snapshot_fail(e, status.error, "failed", NULL,
-			     "the snapshot of LUN %s broke: %s (%s)", m->config->name,
-			     status.reason, strerror(-status.error));
+	return error_set(e, status.error, "failed", NULL, "the snapshot of LUN %s broke: %s (%s)",
+			 m->config->name, status.reason, strerror(-status.error));
 }
 
-int local_work(struct snapshot_member *m, struct snapshot_error *e)
+int local_work(struct snapshot_member *m, struct error *e)
 {
 	const struct draft *d = m->priv;
 	bool ended;
@@ -448,7 +446,7 @@ int local_work(struct snapshot_member *m, struct snapshot_error *e)
 	return err || ended ? err : -EINPROGRESS;
 }
 
-int local_sync(struct snapshot_member *m, struct snapshot_error *e)
+int local_sync(struct snapshot_member *m, struct error *e)
 {
 	struct draft *d = m->priv;
 	char path[SNAPSHOT_PATH_MAX];
@@ -462,17 +460,17 @@ int local_sync(struct snapshot_member *m, struct snapshot_error *e)
 	if (!stat(path, &st))
 		snprintf(d->n.r.text, sizeof(d->n.r.text), "%lld", (long long)st.st_mtime);
 	else if (errno != ENOENT)
-		return snapshot_io_error(e, -errno, "read", path);
+		return error_set_io(e, -errno, "read", path);
 	d->n.r.method = m->info.method;
 	d->n.r.time = m->info.time;
 	d->n.r.size = m->info.size;
 	catalog_path(catalog_of(m->set), d->n.name, ".pending", path);
 	err = record_write(path, &d->n.r, d->map);
 	err = err ? err : state_sync_dir(path);
-	return err ? snapshot_io_error(e, err, "write", path) : 0;
+	return err ? error_set_io(e, err, "write", path) : 0;
 }
 
-int local_commit(struct snapshot_member *m, struct snapshot_error *e)
+int local_commit(struct snapshot_member *m, struct error *e)
 {
 	struct draft *d = m->priv;
 	int err;
@@ -497,7 +495,7 @@ static void discard(struct snapshot_member *m)
 {
 	const struct draft *d = m->priv;
 	struct catalog *c = catalog_of(m->set);
-	struct snapshot_error e;
+	struct error e;
 
 	chain_end_temporary(m->set, m->info.id);
 	if (d->committed && !catalog_lock(m->set, &e)) {
@@ -539,7 +537,7 @@ void local_finish(struct snapshot_member *m, bool keep)
 /* ---- an offline LUN -------------------------------------------------------------------------- */
 
 static int fill_offline(struct snapshot_member *m, snapshot_fill_fn *fill, void *arg,
-			struct snapshot_error *e)
+			struct error *e)
 {
 	const struct draft *d = m->priv;
 	const char *dir = catalog_of(m->set)->dir;
@@ -549,10 +547,10 @@ static int fill_offline(struct snapshot_member *m, snapshot_fill_fn *fill, void 
 	if (d->fd < 0) /* SNAPSHOT_COMMAND */
 		return run_create(m, m->config->snapshots.timeout * 1000, e);
 	if (ftruncate(d->fd, (off_t)m->info.size))
-		return snapshot_io_error(e, -errno, "write to", dir);
+		return error_set_io(e, -errno, "write to", dir);
 	err = fill(arg, d->fd, &reflink, e);
 	if (!err && fsync(d->fd))
-		return snapshot_io_error(e, -errno, "write to", dir);
+		return error_set_io(e, -errno, "write to", dir);
 	m->info.method = reflink ? SNAPSHOT_REFLINK : SNAPSHOT_COPY;
 	return err;
 }
@@ -572,7 +570,7 @@ static bool can_reflink(const struct snapshot_member *m, int fd)
 }
 
 static int take_offline(struct snapshot_member *m, snapshot_fill_fn *fill, void *arg,
-			struct snapshot_error *e)
+			struct error *e)
 {
 	int err = begin(m, e);
 	struct draft *d = m->priv;
@@ -596,7 +594,7 @@ static int take_offline(struct snapshot_member *m, snapshot_fill_fn *fill, void 
 }
 
 int snapshot_take_offline(struct snapshot_job *j, const char *name, uint64_t size,
-			  snapshot_fill_fn *fill, void *arg, struct snapshot_error *e)
+			  snapshot_fill_fn *fill, void *arg, struct error *e)
 {
 	struct snapshot_member m = { .job = j, .set = j->rq.sets[0] };
 	int err = snapshot_name_check(name, e);

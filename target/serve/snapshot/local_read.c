@@ -184,7 +184,7 @@ static void close_reader(struct snapshot_reader *r)
 	free(l);
 }
 
-static int open_file(struct local_reader *l, struct snapshot_error *e)
+static int open_file(struct local_reader *l, struct error *e)
 {
 	const struct snapshot_info *info = &l->r.info;
 	const struct store_place place = { .path = info->path,
@@ -196,22 +196,22 @@ static int open_file(struct local_reader *l, struct snapshot_error *e)
 	if (err)
 		return snapshot_store_error(e, err, info->path);
 	if (l->store.size < info->size)
-		return snapshot_fail(e, -EBADMSG, "failed", NULL,
-				     "%s has %lld bytes, but the snapshot had %llu", info->path,
-				     (long long)l->store.size, (unsigned long long)info->size);
+		return error_set(e, -EBADMSG, "failed", NULL,
+				 "%s has %lld bytes, but the snapshot had %llu", info->path,
+				 (long long)l->store.size, (unsigned long long)info->size);
 	/* Root can write to it, as by mounting it. No later increment would undo that in a copy. */
 	if (l->mtime && !fstat(l->store.fd, &st) && st.st_mtime != l->mtime)
-		return snapshot_fail(e, -EBADMSG, "failed", NULL,
-				     "%s was modified after the snapshot was taken. If its data is "
-				     "unchanged, restore its time with 'touch -d @%lld'",
-				     info->path, l->mtime);
+		return error_set(e, -EBADMSG, "failed", NULL,
+				 "%s was modified after the snapshot was taken. If its data is "
+				 "unchanged, restore its time with 'touch -d @%lld'",
+				 info->path, l->mtime);
 	posix_fadvise(l->store.fd, 0, 0, l->changes ? POSIX_FADV_RANDOM : POSIX_FADV_SEQUENTIAL);
 	return 0;
 }
 
 /* With the catalog's lock. */
 static int look_up(struct snapshot_set *s, const char *name, const char *since,
-		   struct local_reader *l, struct snapshot_error *e)
+		   struct local_reader *l, struct error *e)
 {
 	const struct catalog *c = catalog_of(s);
 	const struct entry *n = catalog_find(c, name),
@@ -222,25 +222,22 @@ static int look_up(struct snapshot_set *s, const char *name, const char *since,
 		return snapshot_not_found(s, n ? since : name, e);
 	local_describe(c, n, l->temporary, &r->info);
 	if (r->info.state == SNAPSHOT_BOOKMARK)
-		return snapshot_fail(
-			e, -ENODATA, "refused", NULL,
-			"%s@%s is a bookmark: it has no data, and can only be the base "
-			"of an increment",
-			s->l->name, name);
+		return error_set(e, -ENODATA, "refused", NULL,
+				 "%s@%s is a bookmark: it has no data, and can only be the base "
+				 "of an increment",
+				 s->l->name, name);
 	if (r->info.method == SNAPSHOT_COMMAND && !r->info.path[0])
-		return snapshot_fail(e, -ENODATA, "refused",
-				     "let snapshots.create print the snapshot's device last",
-				     "it is not known where the data of %s@%s is", s->l->name,
-				     name);
+		return error_set(e, -ENODATA, "refused",
+				 "let snapshots.create print the snapshot's device last",
+				 "it is not known where the data of %s@%s is", s->l->name, name);
 	if (r->info.method != SNAPSHOT_COMMAND)
 		l->mtime = strtoll(n->r.text, NULL, 10);
 	if (!base)
 		return 0;
 	if (base >= n)
-		return snapshot_fail(
-			e, -EINVAL, "bad_request", NULL,
-			"the base of an increment must be older: %s is not older than %s", since,
-			name);
+		return error_set(e, -EINVAL, "bad_request", NULL,
+				 "the base of an increment must be older: %s is not older than %s",
+				 since, name);
 	r->full_reason = catalog_changes(c, base, n, &l->changes);
 	if (!r->full_reason)
 		local_describe(c, base, l->temporary, &r->base);
@@ -248,7 +245,7 @@ static int look_up(struct snapshot_set *s, const char *name, const char *since,
 }
 
 int local_read(struct snapshot_set *s, const char *name, const char *since,
-	       struct snapshot_reader **out, struct snapshot_error *e)
+	       struct snapshot_reader **out, struct error *e)
 {
 	static const struct snapshot_reader_ops ops = { extent, read_data, close_reader,
 							.consumed = consumed,

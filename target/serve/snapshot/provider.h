@@ -13,7 +13,7 @@
  *	local.c		the providers `copy` and `command` (local.h)
  *	rbd_provider.c	the provider `rbd` (rbd_provider.h)
  *
- * Functions that take a struct snapshot_error return 0 or -errno, and fill it in. Unless a comment
+ * Functions that take a struct error return 0 or -errno, and fill it in. Unless a comment
  * says otherwise they may block, and run on any thread but a reactor's.
  */
 #ifndef TARGET_SNAPSHOT_PROVIDER_H
@@ -37,12 +37,12 @@
 
 struct snapshot_job;
 
-int snapshot_no_memory(struct snapshot_error *e);
-int snapshot_cancelled(struct snapshot_error *e);
-int snapshot_not_found(const struct snapshot_set *s, const char *name, struct snapshot_error *e);
+int snapshot_no_memory(struct error *e);
+int snapshot_cancelled(struct error *e);
+int snapshot_not_found(const struct snapshot_set *s, const char *name, struct error *e);
 
 /* For a restore without rq.overwrite. */
-int snapshot_store_exists(const char *store, struct snapshot_error *e);
+int snapshot_store_exists(const char *store, struct error *e);
 
 /* The prefix alone does not tell: `rbd snap create` accepts any name. */
 static inline bool snapshot_is_scheduled(const char *name)
@@ -152,9 +152,9 @@ bool snapshot_set_has_predecessor(const struct snapshot_set *s);
 bool snapshot_path_is_served(const char *path, char name[LU_NAME_MAX + 1]);
 /* With s->lock. Checks that the set is open and nothing conflicts, and adds the pin. */
 int snapshot_pin_add(struct snapshot_set *s, struct snapshot_pin *pin, const char *name,
-		     bool exclusive, struct snapshot_error *e);
+		     bool exclusive, struct error *e);
 /* Checks the syntax of a snapshot's name. Does not block. */
-int snapshot_name_check(const char *name, struct snapshot_error *e);
+int snapshot_name_check(const char *name, struct error *e);
 
 /*
  * *out gets references to all sets that can have snapshots and are not closed. The caller puts
@@ -183,9 +183,9 @@ bool snapshot_set_is_shared(const struct snapshot_set *s);
  * to NULL removes it. Only the owner can set it, or any gateway while the LUN is offline on all.
  */
 int snapshot_metadata_get(struct snapshot_set *s, const char *key, char *text, size_t size,
-			  struct snapshot_error *e);
+			  struct error *e);
 int snapshot_metadata_set(struct snapshot_set *s, const char *key, const char *text,
-			  struct snapshot_error *e);
+			  struct error *e);
 
 /* ---- jobs ------------------------------------------------------------------------------------ */
 
@@ -245,19 +245,19 @@ void snapshot_jobs_each(bool active, void (*fn)(const struct snapshot_job *j, vo
 /* Remembers a job that has ended in the previous program. */
 void snapshot_job_inherit(uint64_t id, const struct snapshot_progress *progress);
 /* Logs that a job has failed, and counts that if an administrator may not notice it otherwise. */
-void snapshot_job_report(struct snapshot_job *j, const struct snapshot_error *e);
+void snapshot_job_report(struct snapshot_job *j, const struct error *e);
 void snapshot_job_instant(struct snapshot_job *j, int64_t time, uint64_t pause_us);
-int snapshot_create(struct snapshot_job *j, struct snapshot_error *e); /* create.c */
+int snapshot_create(struct snapshot_job *j, struct error *e); /* create.c */
 /* Runs a command of the LUN for at most snapshots.timeout. text and cancel may be NULL. */
 int snapshot_run(const struct config_lun *l, const char *key, const char *text, const char *name,
-		 const atomic_bool *cancel, struct snapshot_error *e);
+		 const atomic_bool *cancel, struct error *e);
 /* Runs the `delete` command for a snapshot that has failed, and logs if that fails, too. */
 void snapshot_command_undo(const struct config_lun *l, const char *name);
 /* Checks that the set has room for another snapshot, and none of this name. */
-int snapshot_check_new(struct snapshot_set *s, const char *name, struct snapshot_error *e);
+int snapshot_check_new(struct snapshot_set *s, const char *name, struct error *e);
 /* A free name for the snapshot that precedes a rollback. */
 int snapshot_present_name(struct snapshot_set *s, char name[SNAPSHOT_NAME_MAX + 1],
-			  struct snapshot_error *e);
+			  struct error *e);
 /* Logs a complete snapshot, and clears the set's last failure. Does not block. */
 void snapshot_created(const struct snapshot_member *m, uint64_t pause_us);
 /* Neither blocks. The number is never 0. */
@@ -267,7 +267,7 @@ int64_t snapshot_now(void);
 uint64_t snapshot_new_id(void);
 
 /* Stores the commit point of j->group. An error means that it was not passed. */
-int snapshot_group_commit(const struct snapshot_job *j, struct snapshot_error *e);
+int snapshot_group_commit(const struct snapshot_job *j, struct error *e);
 /* No member needs it any more. */
 void snapshot_group_remove(const char *state_dir, uint64_t group);
 /*
@@ -290,15 +290,15 @@ struct snapshot_provider {
 	bool remote;
 
 	/* As snapshot_set_open(); it is called again after an error. These three may be NULL. */
-	int (*open)(struct snapshot_set *s, struct snapshot_error *e);
+	int (*open)(struct snapshot_set *s, struct error *e);
 	/* As snapshot_set_close(), if open() has succeeded. Nobody has entered the set. */
 	void (*close)(struct snapshot_set *s, bool flushed);
 	void (*free)(struct snapshot_set *s); /* with the last reference; must not block */
 
 	/* As snapshot_list() and snapshot_open(). */
-	int (*list)(struct snapshot_set *s, struct snapshot_info **out, struct snapshot_error *e);
+	int (*list)(struct snapshot_set *s, struct snapshot_info **out, struct error *e);
 	int (*read)(struct snapshot_set *s, const char *name, const char *since,
-		    struct snapshot_reader **out, struct snapshot_error *e);
+		    struct snapshot_reader **out, struct error *e);
 	/* Free and total bytes where the snapshots are. False: not known. May be NULL. */
 	bool (*space)(struct snapshot_set *s, uint64_t *avail, uint64_t *total);
 	/*
@@ -313,18 +313,18 @@ struct snapshot_provider {
 	 * step runs for all members before the next one begins. The set is entered only during
 	 * instant() and instant_wait(). May be NULL: instant_wait, resumed, work, sync, commit.
 	 */
-	int (*prepare)(struct snapshot_member *m, struct snapshot_error *e); /* heeds rq.dry_run */
+	int (*prepare)(struct snapshot_member *m, struct error *e); /* heeds rq.dry_run */
 	/* Writes are held. Slow work should only begin here, so that all members overlap. */
-	int (*instant)(struct snapshot_member *m, struct snapshot_error *e);
+	int (*instant)(struct snapshot_member *m, struct error *e);
 	/* Writes are still held. Follows each successful instant(), even if another has failed. */
-	int (*instant_wait)(struct snapshot_member *m, struct snapshot_error *e);
+	int (*instant_wait)(struct snapshot_member *m, struct error *e);
 	/* Writes have just been released. Must not block. */
 	void (*resumed)(struct snapshot_member *m);
 	/* Waits some 100 ms at most. Returns -EINPROGRESS to be called again. */
-	int (*work)(struct snapshot_member *m, struct snapshot_error *e);
+	int (*work)(struct snapshot_member *m, struct error *e);
 	/* Makes it durable, so that it can be committed after a crash. */
-	int (*sync)(struct snapshot_member *m, struct snapshot_error *e);
-	int (*commit)(struct snapshot_member *m, struct snapshot_error *e);
+	int (*sync)(struct snapshot_member *m, struct error *e);
+	int (*commit)(struct snapshot_member *m, struct error *e);
 	/*
 	 * Follows each prepare(), also a failed one, and frees m->priv. Without `keep` it removes
 	 * all that was made, even after commit().
@@ -335,12 +335,12 @@ struct snapshot_provider {
 	 * Whole jobs, for j->rq.sets[0] and j->rq.name. They heed rq.dry_run. For rollback the LUN
 	 * is offline.
 	 */
-	int (*create)(struct snapshot_job *j, struct snapshot_error *e); /* snapshot_create() */
-	int (*remove)(struct snapshot_job *j, struct snapshot_error *e);
-	int (*rollback)(struct snapshot_job *j, struct snapshot_error *e);
-	int (*clone)(struct snapshot_job *j, struct snapshot_error *e);
+	int (*create)(struct snapshot_job *j, struct error *e); /* snapshot_create() */
+	int (*remove)(struct snapshot_job *j, struct error *e);
+	int (*rollback)(struct snapshot_job *j, struct error *e);
+	int (*clone)(struct snapshot_job *j, struct error *e);
 	/* As rollback(), from a backup. It creates a store that is missing. */
-	int (*restore)(struct snapshot_job *j, struct snapshot_reader *r, struct snapshot_error *e);
+	int (*restore)(struct snapshot_job *j, struct snapshot_reader *r, struct error *e);
 };
 
 extern const struct snapshot_provider snapshot_local_provider;
@@ -376,32 +376,31 @@ void chain_inherit(const struct chain_state *state);
 
 /* ---- rollback and clone with the local provider ---------------------------------------------- */
 
-int snapshot_local_rollback(struct snapshot_job *j, struct snapshot_error *e); /* rollback.c */
-int snapshot_local_restore(struct snapshot_job *j, struct snapshot_reader *r,
-			   struct snapshot_error *e);
-int snapshot_local_clone(struct snapshot_job *j, struct snapshot_error *e); /* clone.c */
+int snapshot_local_rollback(struct snapshot_job *j, struct error *e); /* rollback.c */
+int snapshot_local_restore(struct snapshot_job *j, struct snapshot_reader *r, struct error *e);
+int snapshot_local_clone(struct snapshot_job *j, struct error *e); /* clone.c */
 
 /*
  * Copies a store into fd, which is a sparse file of its size. Sets
  * *reflink if the two share their blocks.
  */
-typedef int snapshot_fill_fn(void *arg, int fd, bool *reflink, struct snapshot_error *e);
+typedef int snapshot_fill_fn(void *arg, int fd, bool *reflink, struct error *e);
 /*
  * Takes a snapshot of the offline LUN of a rollback, whose store the caller has locked. size: of
  * the store. It checks names, limits and space, and heeds rq.dry_run. If the LUN has a `create`
  * command, that runs instead of fill().
  */
 int snapshot_take_offline(struct snapshot_job *j, const char *name, uint64_t size,
-			  snapshot_fill_fn *fill, void *arg, struct snapshot_error *e);
+			  snapshot_fill_fn *fill, void *arg, struct error *e);
 /*
  * Stores the intent to roll back to j->rq.name, and breaks the chain of changes. From then until
  * snapshot_rollback_end() the LUN is not served, and that snapshot cannot be deleted. The caller
  * has the store's lock.
  */
-int snapshot_rollback_begin(struct snapshot_job *j, struct snapshot_error *e);
-int snapshot_rollback_end(struct snapshot_job *j, struct snapshot_error *e); /* after the flush */
+int snapshot_rollback_begin(struct snapshot_job *j, struct error *e);
+int snapshot_rollback_end(struct snapshot_job *j, struct error *e); /* after the flush */
 /* Must precede any change of the data (manage/outdated.h). snapshot_rollback_begin() calls it. */
-int snapshot_note_replaced(struct snapshot_set *s, struct snapshot_error *e);
+int snapshot_note_replaced(struct snapshot_set *s, struct error *e);
 /* Returns 1 and the snapshot's name if a rollback has not ended, 0 if there is none, or -errno. */
 int snapshot_rollback_pending(struct snapshot_set *s, char name[SNAPSHOT_NAME_MAX + 1]);
 

@@ -19,7 +19,7 @@
 static void survey(struct snapshot_set *s, const struct image *image)
 {
 	struct snapshot_info *all = NULL;
-	struct snapshot_error e;
+	struct error e;
 	struct rbd_view v;
 	int n = rbd_view_of(&v, image);
 
@@ -36,7 +36,7 @@ static void survey(struct snapshot_set *s, const struct image *image)
 }
 
 /* The backend itself refuses an image whose rollback has not ended. */
-static int set_open(struct snapshot_set *s, struct snapshot_error *e)
+static int set_open(struct snapshot_set *s, struct error *e)
 {
 	struct rbd_set *priv = calloc(1, sizeof(*priv));
 	struct image *image;
@@ -61,7 +61,7 @@ static void set_free(struct snapshot_set *s)
 	free(s->priv);
 }
 
-static int set_list(struct snapshot_set *s, struct snapshot_info **out, struct snapshot_error *e)
+static int set_list(struct snapshot_set *s, struct snapshot_info **out, struct error *e)
 {
 	struct rbd_view v;
 	int n = rbd_set_view(s, &v, e);
@@ -80,9 +80,9 @@ bool snapshot_uses_ceph(void)
 
 /* v has the job's snapshot selected. */
 typedef int job_fn(struct snapshot_job *j, const struct rbd_view *v, const struct rbd_snap *snap,
-		   struct snapshot_error *e);
+		   struct error *e);
 
-static int with_snapshot(struct snapshot_job *j, bool writes, job_fn *fn, struct snapshot_error *e)
+static int with_snapshot(struct snapshot_job *j, bool writes, job_fn *fn, struct error *e)
 {
 	struct snapshot_set *s = j->rq.sets[0];
 	const struct rbd_snap *snap;
@@ -105,27 +105,27 @@ static int with_snapshot(struct snapshot_job *j, bool writes, job_fn *fn, struct
 
 /* Ceph would hide a snapshot that has clones, and keep its space. */
 static int remove_selected(struct snapshot_job *j, const struct rbd_view *v,
-			   const struct rbd_snap *snap, struct snapshot_error *e)
+			   const struct rbd_snap *snap, struct error *e)
 {
 	struct snapshot_set *s = j->rq.sets[0];
-	char why[SNAPSHOT_TEXT_MAX] = "";
+	char why[ERROR_TEXT_MAX] = "";
 	struct image *image;
 	int err = rbd_view_rollback_pending(v, snap);
 
 	if (err > 0)
-		return snapshot_fail(e, -EBUSY, "refused", "run the rollback again first",
-				     "the rollback to snapshot %s@%s has not ended", s->l->name,
-				     snap->name);
+		return error_set(e, -EBUSY, "refused", "run the rollback again first",
+				 "the rollback to snapshot %s@%s has not ended", s->l->name,
+				 snap->name);
 	err = err ? err : rbd_view_check_unused(v, why, sizeof(why));
 	if (err == -ETXTBSY)
-		return snapshot_fail(e, -EBUSY, "refused",
-				     "remove or flatten any clones, and run 'rbd snap unprotect'",
-				     "snapshot %s@%s is protected", s->l->name, snap->name);
+		return error_set(e, -EBUSY, "refused",
+				 "remove or flatten any clones, and run 'rbd snap unprotect'",
+				 "snapshot %s@%s is protected", s->l->name, snap->name);
 	if (*why)
-		return snapshot_fail(e, err, "refused",
-				     "remove its clones ('holdfast lun remove' and 'rbd rm'), or "
-				     "make them independent with 'rbd flatten'",
-				     "snapshot %s@%s is in use: %s", s->l->name, snap->name, why);
+		return error_set(e, err, "refused",
+				 "remove its clones ('holdfast lun remove' and 'rbd rm'), or "
+				 "make them independent with 'rbd flatten'",
+				 "snapshot %s@%s is in use: %s", s->l->name, snap->name, why);
 	if (err)
 		return rbd_set_error(s, "find the clones of", snap->name, err, e);
 	if (j->rq.dry_run)
@@ -138,13 +138,13 @@ static int remove_selected(struct snapshot_job *j, const struct rbd_view *v,
 	return err ? rbd_set_error(s, "delete", snap->name, err, e) : 0;
 }
 
-static int job_remove(struct snapshot_job *j, struct snapshot_error *e)
+static int job_remove(struct snapshot_job *j, struct error *e)
 {
 	return with_snapshot(j, true, remove_selected, e);
 }
 
 static int clone_selected(struct snapshot_job *j, const struct rbd_view *v,
-			  const struct rbd_snap *snap, struct snapshot_error *e)
+			  const struct rbd_snap *snap, struct error *e)
 {
 	const struct snapshot_set *s = j->rq.sets[0];
 	const char *name = j->rq.clone;
@@ -155,12 +155,12 @@ static int clone_selected(struct snapshot_job *j, const struct rbd_view *v,
 		       snapshot_random(), name);
 	err = rbd_view_clone(v, name, temporary, j->rq.dry_run);
 	if (err == -EEXIST)
-		return snapshot_fail(e, err, "exists", "choose another name",
-				     "the image %s/%s exists already", s->l->pool, name);
+		return error_set(e, err, "exists", "choose another name",
+				 "the image %s/%s exists already", s->l->pool, name);
 	if (err == -ENOSYS)
-		return snapshot_fail(e, err, "refused", "copy the snapshot with 'rbd cp'",
-				     "the image %s/%s lacks the feature 'layering'", s->l->pool,
-				     s->l->image);
+		return error_set(e, err, "refused", "copy the snapshot with 'rbd cp'",
+				 "the image %s/%s lacks the feature 'layering'", s->l->pool,
+				 s->l->image);
 	if (err)
 		return rbd_set_error(s, "clone", snap->name, err, e);
 	snapshot_job_result(j, name);
@@ -170,13 +170,13 @@ static int clone_selected(struct snapshot_job *j, const struct rbd_view *v,
 	return 0;
 }
 
-static int job_clone(struct snapshot_job *j, struct snapshot_error *e)
+static int job_clone(struct snapshot_job *j, struct error *e)
 {
 	return with_snapshot(j, false, clone_selected, e);
 }
 
 /* We have the lock and nobody writes, so this snapshot needs no pause and no temporary name. */
-static int keep_present(struct snapshot_job *j, const struct image *image, struct snapshot_error *e)
+static int keep_present(struct snapshot_job *j, const struct image *image, struct error *e)
 {
 	struct snapshot_set *s = j->rq.sets[0];
 	char name[SNAPSHOT_NAME_MAX + 1];
@@ -210,7 +210,7 @@ static int rollback_progress(uint64_t done, uint64_t total, void *arg)
 }
 
 static int roll_back(struct snapshot_job *j, const struct rbd_view *v, const struct image *image,
-		     const struct rbd_snap *snap, struct snapshot_error *e)
+		     const struct rbd_snap *snap, struct error *e)
 {
 	const struct snapshot_set *s = j->rq.sets[0];
 	struct rollback progress = { j, snap->size };
@@ -231,7 +231,7 @@ static int roll_back(struct snapshot_job *j, const struct rbd_view *v, const str
  * as when another gateway has enlarged it.
  */
 static int check_size(const struct snapshot_set *s, const struct rbd_view *v,
-		      const struct rbd_snap *snap, struct snapshot_error *e)
+		      const struct rbd_snap *snap, struct error *e)
 {
 	uint64_t size;
 	int err;
@@ -243,14 +243,14 @@ static int check_size(const struct snapshot_set *s, const struct rbd_view *v,
 		return rbd_set_error(s, "roll back to", snap->name, err, e);
 	if (snap->size <= size)
 		return 0;
-	return snapshot_fail(e, -EINVAL, "refused",
-			     "remove the LUN's key 'size', or clone the snapshot",
-			     "LUN %s has %" PRIu64 " bytes, but the snapshot has %" PRIu64,
-			     s->l->name, size, snap->size);
+	return error_set(e, -EINVAL, "refused",
+			 "remove the LUN's key 'size', or clone the snapshot",
+			 "LUN %s has %" PRIu64 " bytes, but the snapshot has %" PRIu64, s->l->name,
+			 size, snap->size);
 }
 
 static int rollback_selected(struct snapshot_job *j, const struct rbd_view *v,
-			     const struct rbd_snap *snap, struct snapshot_error *e)
+			     const struct rbd_snap *snap, struct error *e)
 {
 	struct snapshot_set *s = j->rq.sets[0];
 	struct image *image = NULL;
@@ -272,7 +272,7 @@ static int rollback_selected(struct snapshot_job *j, const struct rbd_view *v,
 	return err;
 }
 
-static int job_rollback(struct snapshot_job *j, struct snapshot_error *e)
+static int job_rollback(struct snapshot_job *j, struct error *e)
 {
 	return with_snapshot(j, true, rollback_selected, e);
 }
@@ -304,8 +304,7 @@ static int restore_all(void *arg, image_write_fn *write, void *writer)
 }
 
 /* Sets whether the image is missing, and whether it has data that is worth a snapshot. */
-static int check_restore(struct snapshot_job *j, bool *missing, bool *intact,
-			 struct snapshot_error *e)
+static int check_restore(struct snapshot_job *j, bool *missing, bool *intact, struct error *e)
 {
 	struct snapshot_set *s = j->rq.sets[0];
 	struct rbd_view v;
@@ -317,15 +316,15 @@ static int check_restore(struct snapshot_job *j, bool *missing, bool *intact,
 	if (*intact && !j->rq.overwrite)
 		return snapshot_store_exists(s->l->image, e);
 	if (*missing && rbd_set_store(s).image_id[0])
-		return snapshot_fail(e, err, "refused",
-				     "if it is lost, run 'holdfast cluster redefine' for this LUN, "
-				     "and repeat the restore",
-				     "the image that the gateways served as LUN %s does not exist",
-				     s->l->name);
+		return error_set(e, err, "refused",
+				 "if it is lost, run 'holdfast cluster redefine' for this LUN, "
+				 "and repeat the restore",
+				 "the image that the gateways served as LUN %s does not exist",
+				 s->l->name);
 	return *missing ? 0 : err;
 }
 
-static int job_restore(struct snapshot_job *j, struct snapshot_reader *r, struct snapshot_error *e)
+static int job_restore(struct snapshot_job *j, struct snapshot_reader *r, struct error *e)
 {
 	struct snapshot_set *s = j->rq.sets[0];
 	const uint64_t size = s->l->size > r->info.size ? s->l->size : r->info.size;
@@ -345,9 +344,8 @@ static int job_restore(struct snapshot_job *j, struct snapshot_reader *r, struct
 		err = image_restore(image, j->rq.name, r->info.size, restore_all,
 				    &(struct rbd_restore){ j, r });
 		if (err)
-			snapshot_fail(e, err, "failed", snapshot_unfinished_hint(j),
-				      "cannot restore the image %s: %s", s->l->image,
-				      strerror(-err));
+			error_set(e, err, "failed", snapshot_unfinished_hint(j),
+				  "cannot restore the image %s: %s", s->l->image, strerror(-err));
 	}
 	if (image)
 		image_return(image);

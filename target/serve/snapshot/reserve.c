@@ -117,7 +117,7 @@ static uint64_t highest_reserve(const struct reclaim *r)
 static uint64_t next_size(struct snapshot_set *s)
 {
 	struct snapshot_info *all, last = { 0 };
-	struct snapshot_error e;
+	struct error e;
 	const int n = snapshot_list(s, &all, &e);
 	uint64_t bytes = 0;
 	struct store store;

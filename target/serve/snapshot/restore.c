@@ -21,7 +21,7 @@ enum {
 
 struct run {
 	struct restore *t;
-	struct snapshot_error *e;
+	struct error *e;
 	bool compared;		       /* all data from the reader differs */
 	bool reported;		       /* e is filled in */
 	uint64_t cached;	       /* bytes since the last settle() */
@@ -31,7 +31,7 @@ struct run {
 
 static const uint8_t zeroes[BLOCK];
 
-static int check_space(const struct restore *t, struct snapshot_error *e)
+static int check_space(const struct restore *t, struct error *e)
 {
 	struct config_lun *l = snapshot_set_config(t->job->rq.sets[0]);
 	struct statvfs fs;
@@ -42,11 +42,11 @@ static int check_space(const struct restore *t, struct snapshot_error *e)
 	snapshot_config_free(l);
 	if (!low)
 		return 0;
-	return snapshot_fail(e, -ENOSPC, "refused", "free some space, or lower snapshots.reserve",
-			     "%s would leave less than the reserve of free space", t->name);
+	return error_set(e, -ENOSPC, "refused", "free some space, or lower snapshots.reserve",
+			 "%s would leave less than the reserve of free space", t->name);
 }
 
-int snapshot_restore_may_go_on(const struct restore *t, struct snapshot_error *e)
+int snapshot_restore_may_go_on(const struct restore *t, struct error *e)
 {
 	if (t->job->cancel)
 		return snapshot_cancelled(e);
@@ -56,7 +56,7 @@ int snapshot_restore_may_go_on(const struct restore *t, struct snapshot_error *e
 static int write_error(struct run *run, int err)
 {
 	run->reported = true;
-	return snapshot_io_error(run->e, err, "write", run->t->name);
+	return error_set_io(run->e, err, "write", run->t->name);
 }
 
 static int settle(struct run *run)
@@ -202,7 +202,7 @@ static int replace_large_hint(struct run *run, const struct snapshot_reader *r, 
 	return ftruncate(t->to.fd, (off_t)t->to.size) ? write_error(run, -errno) : 0;
 }
 
-int snapshot_restore(struct snapshot_reader *r, struct restore *t, struct snapshot_error *e)
+int snapshot_restore(struct snapshot_reader *r, struct restore *t, struct error *e)
 {
 	const bool may_share =
 		r->info.method != SNAPSHOT_COMMAND && !t->to.device && !t->preallocate;
@@ -229,7 +229,7 @@ int snapshot_restore(struct snapshot_reader *r, struct restore *t, struct snapsh
 		err = put_range(run, r->info.size, NULL, t->to.size - r->info.size);
 	err = err ?: settle(run);
 	if (err && !run->reported)
-		snapshot_io_error(e, err, "read", *r->info.path ? r->info.path : r->info.name);
+		error_set_io(e, err, "read", *r->info.path ? r->info.path : r->info.name);
 	free(run);
 	return err;
 }

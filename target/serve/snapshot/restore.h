@@ -19,11 +19,11 @@ struct restore {
 };
 
 /* Returns 0 when all is durable, or -errno. r is not an increment. */
-int snapshot_restore(struct snapshot_reader *r, struct restore *t, struct snapshot_error *e);
+int snapshot_restore(struct snapshot_reader *r, struct restore *t, struct error *e);
 /* The same into a new file of at least this size, which gets its name last (clone.c). */
 int snapshot_restore_new(struct snapshot_job *j, struct snapshot_reader *r, const char *path,
-			 uint64_t size, struct snapshot_error *e);
+			 uint64_t size, struct error *e);
 /* Fails if the job is cancelled, or if t is fresh and its file system is below the reserve. */
-int snapshot_restore_may_go_on(const struct restore *t, struct snapshot_error *e);
+int snapshot_restore_may_go_on(const struct restore *t, struct error *e);
 
 #endif

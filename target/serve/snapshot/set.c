@@ -23,31 +23,30 @@ enum { UNSCHEDULED_WARNING_S = 24 * 3600 }; /* of lost history that no schedule 
 static pthread_mutex_t sets_lock = PTHREAD_MUTEX_INITIALIZER;
 static CDS_LIST_HEAD(sets); /* the closed ones first */
 
-int snapshot_no_memory(struct snapshot_error *e)
+int snapshot_no_memory(struct error *e)
 {
-	return snapshot_fail(e, -ENOMEM, "internal", NULL, "out of memory");
+	return error_set(e, -ENOMEM, "internal", NULL, "out of memory");
 }
 
-int snapshot_not_found(const struct snapshot_set *s, const char *name, struct snapshot_error *e)
+int snapshot_not_found(const struct snapshot_set *s, const char *name, struct error *e)
 {
-	return snapshot_fail(e, -ENOENT, "not_found", "'holdfast snapshot list' shows them",
-			     "LUN %s has no snapshot %s", s->l->name, name);
+	return error_set(e, -ENOENT, "not_found", "'holdfast snapshot list' shows them",
+			 "LUN %s has no snapshot %s", s->l->name, name);
 }
 
-int snapshot_store_exists(const char *store, struct snapshot_error *e)
+int snapshot_store_exists(const char *store, struct error *e)
 {
-	return snapshot_fail(e, -EEXIST, "needs_force",
-			     "overwrite it with --force, or restore to a new LUN",
-			     "%s exists, and the restore would replace its data", store);
+	return error_set(e, -EEXIST, "needs_force",
+			 "overwrite it with --force, or restore to a new LUN",
+			 "%s exists, and the restore would replace its data", store);
 }
 
-int snapshot_store_error(struct snapshot_error *e, int err, const char *path)
+int snapshot_store_error(struct error *e, int err, const char *path)
 {
-	return snapshot_fail(e, err, "failed", NULL, "cannot open %s: %s", path,
-			     store_error_text(err));
+	return error_set(e, err, "failed", NULL, "cannot open %s: %s", path, store_error_text(err));
 }
 
-int snapshot_name_check(const char *name, struct snapshot_error *e)
+int snapshot_name_check(const char *name, struct error *e)
 {
 	static const char allowed[] =
 		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
@@ -56,10 +55,10 @@ int snapshot_name_check(const char *name, struct snapshot_error *e)
 	if (len && len <= SNAPSHOT_NAME_MAX && strspn(name, allowed) == len &&
 	    !strchr("._-", name[0]))
 		return 0;
-	return snapshot_fail(e, -EINVAL, "bad_request", NULL,
-			     "a snapshot's name has 1 to %d letters, digits, '.', '_' or '-', and "
-			     "begins with a letter or digit",
-			     SNAPSHOT_NAME_MAX);
+	return error_set(e, -EINVAL, "bad_request", NULL,
+			 "a snapshot's name has 1 to %d letters, digits, '.', '_' or '-', and "
+			 "begins with a letter or digit",
+			 SNAPSHOT_NAME_MAX);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -191,7 +190,7 @@ static bool reclaimed_path(const struct snapshot_set *s, char out[PATH_MAX])
 	return !s->provider->remote;
 }
 
-int snapshot_set_open(struct snapshot_set *s, const uint8_t uuid[16], struct snapshot_error *e)
+int snapshot_set_open(struct snapshot_set *s, const uint8_t uuid[16], struct error *e)
 {
 	char path[PATH_MAX];
 	struct stat st;
@@ -432,23 +431,21 @@ void snapshot_set_count(struct snapshot_set *s, const struct snapshot_info *all,
 }
 
 /* With s->lock. */
-static int check_open(const struct snapshot_set *s, struct snapshot_error *e)
+static int check_open(const struct snapshot_set *s, struct error *e)
 {
 	if (!s->provider)
-		return snapshot_fail(e, -EOPNOTSUPP, "refused", NULL,
-				     "%s is %s, which cannot have snapshots", s->l->name,
-				     s->l->type == LUN_WITNESS ? "a witness"
-				     : s->l->version	       ? "a temporary LUN"
-							       : "a zoned disk");
+		return error_set(e, -EOPNOTSUPP, "refused", NULL,
+				 "%s is %s, which cannot have snapshots", s->l->name,
+				 s->l->type == LUN_WITNESS ? "a witness"
+				 : s->l->version	   ? "a temporary LUN"
+							   : "a zoned disk");
 	if (s->state == SNAPSHOT_SET_NEW && !s->provider->remote)
-		return snapshot_fail(
-			e, -EAGAIN, "refused",
-			"'holdfast status' says why. Snapshots of a LUN that cannot be "
-			"opened are available while it is offline",
-			"LUN %s is not open on this server", s->l->name);
+		return error_set(e, -EAGAIN, "refused",
+				 "'holdfast status' says why. Snapshots of a LUN that cannot be "
+				 "opened are available while it is offline",
+				 "LUN %s is not open on this server", s->l->name);
 	if (s->state == SNAPSHOT_SET_CLOSED)
-		return snapshot_fail(e, -ESHUTDOWN, "refused", NULL, "LUN %s was closed",
-				     s->l->name);
+		return error_set(e, -ESHUTDOWN, "refused", NULL, "LUN %s was closed", s->l->name);
 	return 0;
 }
 
@@ -460,7 +457,7 @@ int snapshot_find(const struct snapshot_info *all, unsigned n, const char *name)
 	return -ENOENT;
 }
 
-int snapshot_list(struct snapshot_set *s, struct snapshot_info **out, struct snapshot_error *e)
+int snapshot_list(struct snapshot_set *s, struct snapshot_info **out, struct error *e)
 {
 	struct snapshot_info *all = NULL, *more;
 	uint64_t number;
@@ -495,7 +492,7 @@ int snapshot_list(struct snapshot_set *s, struct snapshot_info **out, struct sna
 void snapshot_set_refresh(struct snapshot_set *s)
 {
 	struct snapshot_info *all;
-	struct snapshot_error e;
+	struct error e;
 
 	snapshot_list(s, &all, &e);
 	free(all);
@@ -504,7 +501,7 @@ void snapshot_set_refresh(struct snapshot_set *s)
 /* ---- pins and readers ------------------------------------------------------------------------ */
 
 int snapshot_pin_add(struct snapshot_set *s, struct snapshot_pin *pin, const char *name,
-		     bool exclusive, struct snapshot_error *e)
+		     bool exclusive, struct error *e)
 {
 	const struct snapshot_pin *other;
 	int err = check_open(s, e);
@@ -514,10 +511,10 @@ int snapshot_pin_add(struct snapshot_set *s, struct snapshot_pin *pin, const cha
 		return err;
 	cds_list_for_each_entry(other, &s->pins, link)
 		if (!strcmp(other->name, name) && (exclusive || other->exclusive))
-			return snapshot_fail(e, -EBUSY, "refused", "wait until that has ended",
-					     "snapshot %s@%s is being %s", s->l->name, name,
-					     other->exclusive ? "created or deleted"
-							      : "sent, cloned or rolled back to");
+			return error_set(e, -EBUSY, "refused", "wait until that has ended",
+					 "snapshot %s@%s is being %s", s->l->name, name,
+					 other->exclusive ? "created or deleted"
+							  : "sent, cloned or rolled back to");
 	snprintf(pin->name, sizeof(pin->name), "%s", name);
 	pin->exclusive = exclusive;
 	cds_list_add(&pin->link, &s->pins);
@@ -586,7 +583,7 @@ static void pinned_close(struct snapshot_reader *r)
 }
 
 int snapshot_open(struct snapshot_set *s, const char *name, const char *since,
-		  struct snapshot_reader **out, struct snapshot_error *e)
+		  struct snapshot_reader **out, struct error *e)
 {
 	static const struct snapshot_reader_ops ops = { pinned_extent, pinned_read, pinned_close,
 							.consumed = pinned_consumed,

@@ -12,7 +12,7 @@
  *	commit		all LUNs of the snapshot become complete, or none
  *
  * Sizes are bytes, and times are seconds since 1970. Functions return 0 or -errno and fill in a
- * struct snapshot_error. They may be called on any thread but a reactor's, and do not wait for a
+ * struct error. They may be called on any thread but a reactor's, and do not wait for a
  * disk unless their comment says "May block".
  */
 #ifndef TARGET_SNAPSHOT_SNAPSHOT_H
@@ -46,8 +46,8 @@ enum {
 /* Of the snapshots of backup jobs, and of the name under which a restore is recorded. */
 #define SNAPSHOT_BACKUP_PREFIX	  SNAPSHOT_SCHEDULED_PREFIX "backup-"
 
-/* As snapshot_io_error(), for a failed store_open(). */
-int snapshot_store_error(struct snapshot_error *e, int err, const char *path);
+/* As error_set_io(), for a failed store_open(). */
+int snapshot_store_error(struct error *e, int err, const char *path);
 
 enum snapshot_method {
 	SNAPSHOT_REFLINK,   /* a raw file that shares blocks with the LUN's file */
@@ -93,8 +93,8 @@ struct snapshot_summary {
 	bool history_lost;	  /* there are fewer, because some were deleted for space */
 	uint64_t failures;	  /* since the LU was opened */
 	int64_t failed_at; /* of the last failure; 0: none, or a snapshot has succeeded since */
-	char failure[SNAPSHOT_TEXT_MAX];
-	char after_error[SNAPSHOT_TEXT_MAX]; /* why the `after` command is pending; or "" */
+	char failure[ERROR_TEXT_MAX];
+	char after_error[ERROR_TEXT_MAX]; /* why the `after` command is pending; or "" */
 };
 
 /* ---- the life of a set (manage/) ------------------------------------------------------ */
@@ -114,7 +114,7 @@ void snapshot_set_opening(struct snapshot_set *s);
  * the snapshots, removes unfinished ones, and resumes change tracking. Returns an error only if the
  * LU must not be served: -ERESTART if its rollback has not ended. May block.
  */
-int snapshot_set_open(struct snapshot_set *s, const uint8_t uuid[16], struct snapshot_error *e);
+int snapshot_set_open(struct snapshot_set *s, const uint8_t uuid[16], struct error *e);
 /*
  * The LU has no I/O any more, and its store is still open. Ends the jobs and readers that use it.
  * flushed: all its writes are durable, so the changed blocks are stored. May block.
@@ -136,13 +136,13 @@ bool snapshot_set_is_replaced(const struct snapshot_set *s);
 void snapshot_set_find_replaced(struct snapshot_set *s);
 void snapshot_set_summary(struct snapshot_set *s, struct snapshot_summary *out);
 /* *out gets the snapshots, oldest first; the caller frees it. Returns their number. May block. */
-int snapshot_list(struct snapshot_set *s, struct snapshot_info **out, struct snapshot_error *e);
+int snapshot_list(struct snapshot_set *s, struct snapshot_info **out, struct error *e);
 /*
  * Opens a complete snapshot for reading (reader.h). since: an older snapshot or bookmark, or NULL.
  * The snapshot cannot be deleted while it is open. May block.
  */
 int snapshot_open(struct snapshot_set *s, const char *name, const char *since,
-		  struct snapshot_reader **out, struct snapshot_error *e);
+		  struct snapshot_reader **out, struct error *e);
 
 /* Closing a LU does not wait for its jobs. Whether one may still change files. Does not block. */
 bool snapshot_closed_lu_is_busy(const uint8_t uuid[16]);
@@ -154,7 +154,7 @@ bool snapshot_closed_lu_is_busy(const uint8_t uuid[16]);
  * alive meanwhile. dir gets their directory; "" if there can be none.
  */
 int snapshot_purge_check(struct snapshot_set *s, char dir[SNAPSHOT_PATH_MAX], void (*alive)(void),
-			 struct snapshot_error *e);
+			 struct error *e);
 /* Removes the snapshots of the closed LU with this UUID durably, and dir if it is empty then. */
 int snapshot_purge(const char *dir, const uint8_t uuid[16]);
 
@@ -171,7 +171,7 @@ enum snapshot_op {
 /* Work of another module (backup/) that runs as a job. A member of that module's structure. */
 struct snapshot_task {
 	const char *kind; /* static, for the list of jobs */
-	int (*run)(struct snapshot_job *j, struct snapshot_error *e);
+	int (*run)(struct snapshot_job *j, struct error *e);
 	void (*free)(struct snapshot_task *t); /* must not block */
 };
 
@@ -218,12 +218,12 @@ struct snapshot_progress {
 	 * the data before it.
 	 */
 	char result[SNAPSHOT_PATH_MAX];
-	char warning[SNAPSHOT_TEXT_MAX]; /* such as a failed `after` command; or "" */
-	struct snapshot_error error;	 /* with SNAPSHOT_FAILED */
+	char warning[ERROR_TEXT_MAX]; /* such as a failed `after` command; or "" */
+	struct error error;	      /* with SNAPSHOT_FAILED */
 };
 
 /* Starts a job, which takes its own references to the sets. *id is never 0. */
-int snapshot_job_start(const struct snapshot_request *rq, uint64_t *id, struct snapshot_error *e);
+int snapshot_job_start(const struct snapshot_request *rq, uint64_t *id, struct error *e);
 /* False: there is no such job. The last SNAPSHOT_JOBS_MAX that have ended are remembered. */
 bool snapshot_job_progress(uint64_t id, struct snapshot_progress *out);
 /* A copy of the result of a task that has ended; or NULL. An upgrade does not keep it. */
