@@ -78,8 +78,10 @@ class OutdatedTest(CommandTest):
     def setUp(self):
         super().setUp()
         self.text("snapshot", "create", "disk", "old")
+        self.attached = {A}
 
     def mounted(self, initiator=A, isid=1):
+        self.attached.add(initiator)
         path = Path(self, initiator, LINUX, isid)
         self.assertEqual(path.write(), "")
         return path
@@ -95,7 +97,9 @@ class OutdatedTest(CommandTest):
         return list(self.dir.glob(f"state/lu-*.{kind}"))
 
     def crash(self):
-        soon(lambda: f"{A} attached 0=" in (self.dir / "state/host-luns").read_text() if (self.dir / "state/host-luns").exists() else False)
+        """The daemon stores its table of hosts in the background."""
+        table = self.dir / "state/host-luns"
+        soon(lambda: table.exists() and all(f"{host} attached 0=" in table.read_text() for host in self.attached))
         self.end_daemon()
         self.start_daemon()
 
@@ -351,6 +355,21 @@ class Gateways(ClusterTest):
             paths = {gateway.name: self.path(gateway, LINUX) for gateway in (self.owner, self.standby)}
             self.owner.text("lun", "online", "disk")
         self.assertEqual(paths[self.owner_of("disk").name].write(), "")
+
+    def test_a_host_restarts_while_the_disk_waits_and_its_gateway_is_off(self):
+        self.owner.text("snapshot", "create", "disk", "old")
+        self.assertEqual(self.path(self.owner, LINUX).write(), "")
+        soon(lambda: any(f"{A} attached 0=" in file.read_text() for file in self.ceph.glob("*host-luns.gw?")))
+        with self.time_passing():
+            self.owner.text("lun", "offline", "--force", "disk")
+            soon(lambda: self.standby.luns()["disk"]["state"] == "offline")
+            self.owner.text("snapshot", "rollback", "--force", "disk@old")
+        self.owner.kill()
+        path = self.path(self.standby, LINUX)
+        with self.time_passing():
+            self.standby.text("lun", "online", "disk")
+            self.assertIs(self.owner_of("disk"), self.standby)
+        self.assertEqual(path.write(), "")
 
     def test_a_gateway_cannot_know_that_a_host_never_wrote(self):
         self.owner.text("snapshot", "create", "disk", "old")

@@ -302,21 +302,24 @@ static int list_attached(struct outdated_record *r, const struct lu *lu)
 	return a.err;
 }
 
-static bool has_unwritten_device(const struct session_devices *s, uint64_t disk)
+static bool has_unwritten_device(const struct session_devices *s, uint16_t lun, uint64_t disk)
 {
-	for (unsigned lun = 0; lun <= LUN_MAX; lun++)
-		if (s->flags[lun] & UNWRITTEN && host_luns_get(s->host, (uint16_t)lun) == disk)
-			return !any_path_has(s, (uint16_t)lun, WROTE);
-	return false;
+	const uint64_t seen = host_luns_get(s->host, lun);
+
+	/* A gateway knows no disk behind the number of an offline LUN. */
+	if (seen && seen != disk)
+		return false;
+	return s->flags[lun] & UNWRITTEN && !any_path_has(s, lun, WROTE);
 }
 
-static void spare_unwritten(struct outdated_record *r)
+static void spare_unwritten(struct outdated_record *r, const char *target, uint16_t lun)
 {
 	const struct session_devices *s;
 
 	pthread_mutex_lock(&outdated_lock);
 	cds_list_for_each_entry(s, &sessions, link)
-		if (outdated_record_has(r, s->nexus) && has_unwritten_device(s, r->disk))
+		if (!strcmp(s->target, target) && outdated_record_has(r, s->nexus) &&
+		    has_unwritten_device(s, lun, r->disk))
 			renew_path(r, s);
 	pthread_mutex_unlock(&outdated_lock);
 }
@@ -336,7 +339,8 @@ static int find_record(uint64_t disk, const struct outdated_place *p, bool repla
 	return needed && !*r ? -ENOMEM : 0;
 }
 
-int outdated_open(const struct lu *lu, uint64_t disk, const struct outdated_place *p)
+int outdated_open(const struct lu *lu, const char *target, uint64_t disk,
+		  const struct outdated_place *p)
 {
 	struct outdated_record *r;
 	int err = replaced_lookup(p);
@@ -356,7 +360,7 @@ int outdated_open(const struct lu *lu, uint64_t disk, const struct outdated_plac
 		err = list_attached(r, lu);
 	if (err)
 		return err;
-	spare_unwritten(r);
+	spare_unwritten(r, target, lu->id.lun);
 	return outdated_record_store(r) ?: replaced ? replaced_forget(p) : 0;
 }
 

@@ -42,6 +42,7 @@ enum device_verdict {
 struct session_devices {
 	struct cds_list_head link;
 	const struct nexus *nexus;
+	const char *target;
 	struct host_entry *host;
 	uint8_t flags[LUN_MAX + 1]; /* by LUN number */
 };
@@ -70,7 +71,8 @@ void host_device_elsewhere(struct host_device *d);
  * Reads the list of a LU that is about to be served, and completes it if the data was replaced.
  * disk: its config_disk_id(). Returns 0 or -errno. May block.
  */
-MUST_USE int outdated_open(const struct lu *lu, uint64_t disk, const struct outdated_place *p);
+MUST_USE int outdated_open(const struct lu *lu, const char *target, uint64_t disk,
+			   const struct outdated_place *p);
 /* Whether the disk's list has entries. Any thread. */
 bool outdated_any(uint64_t disk);
 

@@ -83,6 +83,7 @@ struct session *session_alloc(struct conn *c, uint16_t tsih, const struct nexus 
 	}
 	if (node) {
 		s->devices.nexus = &s->nexus->nexus;
+		s->devices.target = node->name;
 		s->devices.host = s->host;
 		session_devices_begin(&s->devices);
 	}
