@@ -43,7 +43,7 @@ int descent_check_disk(struct descent *d, struct error *e);
  */
 int descent_check_contents(struct descent *d, const json_t *finished, const char *full_reason,
 			   struct error *e);
-/* After a transfer of tracked changes, which only hosts can have made. */
+/* After a transfer of tracked changes. */
 void descent_check_changes(struct descent *d, const json_t *finished);
 /* Completes the manifest, and stores the lineage. */
 int descent_before_commit(struct descent *d, json_t *manifest, struct error *e);

@@ -144,15 +144,14 @@ class Files(BackupTest):
         self.quiet(night + DAY)
 
     def trimmed(self, night):
-        """Most data goes, and a crash loses the changed blocks, unless Ceph has them."""
+        """Most data goes, and a crash loses the changed blocks, unless Ceph has them. Either way, the last version is held."""
         self.write(*(block for block in range(100) if block * BLOCK // PAGE not in self.pages))  # a trimmed version may be restored
         self.quiet(night)
         last = self.due
         self.write(*range(100), zero=True)
         self.crash()
         self.at(night + DAY)
-        doubt = not isinstance(self, OnImage)
-        self.assertEqual(("has lost more" in self.status_after_run().out, self.versions()[last] == "held"), (doubt, doubt))
+        self.assertEqual(("has lost more" in self.status_after_run().out, self.versions()[last] == "held"), (True, True))
         self.assert_readable(self.due)
         self.write(*range(100))
         self.quiet(night + 2 * DAY)

@@ -5,7 +5,7 @@ import os
 import shutil
 
 from backup import WithVersion
-from backup_fixture import DAY, FIRST_NIGHT, HOUR, BackupTest, run
+from backup_fixture import DAY, FIRST_NIGHT, HOUR, BackupTest, OnImage, run
 from command import main
 from service import STORED
 
@@ -113,6 +113,13 @@ class Rewrites(WithVersion):
         for _ in range(3):
             self.night(1)
         self.assertEqual(self.events("backup_expired"), [f"backup job job has deleted 1 expired version: disk@{self.first}"])
+
+
+class RestoredImage(OnImage, WithVersion):
+    """Ceph tracks the writes of a restore like those of a host."""
+    night, held, encrypt = Rewrites.night, Rewrites.held, Rewrites.encrypt
+    test_a_second_attack_after_the_restore = Rewrites.test_a_second_attack_after_the_restore
+    test_a_restore_is_not_called_an_attack = Rewrites.test_a_restore_is_not_called_an_attack
 
 
 class Stored(BackupTest):
