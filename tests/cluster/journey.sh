@@ -351,6 +351,7 @@ upgrade() {
 	local before
 	say "upgrade.md: back to the previous release"
 	before=$(says s connections)
+	on s 'holdfast host admit --all'
 	on s 'cd /hf/old; apt install -y --allow-downgrades ./holdfast_*.deb; runs_package holdfast_*.deb'
 	io_lasts
 	say "upgrade.md"
