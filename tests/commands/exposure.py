@@ -4,8 +4,8 @@ import json
 import shutil
 import subprocess
 
-from command import IQN, CommandTest, main, soon
-from init_fixture import InitTest
+from command import HANG_S, IQN, CommandTest, main, soon
+from init_fixture import DATA, InitTest
 
 HEADERS = {"VHDX": b"vhdxfile", "qcow2": b"QFI\xfb\0\0\0\3"}
 
@@ -23,6 +23,37 @@ class Secrets(InitTest):
         self.assertIn("hosts=cluster", self.refused(1, "needs_force", "reload"))
         effect, = self.json("reload", "--force")["effects"]
         self.assertEqual((effect["effect"], effect["initiators"], effect["force"]), ("opened", ["*"], True))
+
+    def incidents_of_restart(self):
+        process, self.daemon.process = self.daemon.process, None
+        process.terminate()
+        self.assertEqual(process.wait(HANG_S), 0)
+        self.start_daemon()
+        soon(lambda: (self.dir / "state/applied.yaml").read_text() == self.config.read_text())
+        return [(event["kind"], event["subject"]) for event in self.request(cmd="history")["events"] if event["event"] == "incident"]
+
+    def replace_acl(self, text):
+        soon((self.dir / "state/applied.yaml").exists)
+        before, acl, after = self.config.read_text().rpartition("hosts: [cluster]")
+        self.assertTrue(acl)
+        self.config.write_text(before + text + after + "# edited\n")
+
+    def test_a_start_reports_that_it_opens_a_target(self):
+        self.replace_acl("")
+        self.assertRegex(self.json("status")["config_file"]["text"],
+                         f"reload is refused without --force, because target {DATA} would be open .* to everybody. A restart would apply")
+        self.assertEqual(self.incidents_of_restart(), [("target_opened", DATA)])
+        self.assertEqual(self.luns()["vms"]["state"], "ready")
+        self.assertEqual(self.incidents_of_restart(), [("target_opened", DATA)])
+
+    def test_a_start_does_not_report_a_forced_reload(self):
+        self.replace_acl("")
+        self.request(cmd="reload", force=True)
+        self.assertEqual(self.incidents_of_restart(), [])
+
+    def test_a_start_does_not_report_a_target_that_is_meant_for_everybody(self):
+        self.replace_acl('initiators: ["*"]')
+        self.assertEqual(self.incidents_of_restart(), [])
 
     def test_the_hosts_get_a_target_without_force(self):
         self.text("target", "add", f"{IQN}:new", "hosts=cluster")

@@ -21,6 +21,7 @@
 #include "target/config/applied.h"
 #include "target/config/config_check.h"
 #include "target/config/config_diff.h"
+#include "target/admin/live/opened_targets.h"
 #include "target/admin/live/reopen.h"
 #include "target/runtime/log/log.h"
 #include "target/runtime/loop/visit.h"
@@ -34,8 +35,9 @@ struct verdict {
 	struct config *running; /* a share of the one that was compared; NULL: none yet */
 	uint64_t signature;	/* of its files at that time */
 	enum config_difference difference;
-	char error[WHY_MAX]; /* the first one in the file, or "" */
-	uint64_t at;	     /* reactor_now_ms() */
+	char error[WHY_MAX];   /* the first one in the file, or "" */
+	char refusal[WHY_MAX]; /* of a reload that would open a target, or "" */
+	uint64_t at;	       /* reactor_now_ms() */
 };
 
 static struct {
@@ -43,6 +45,8 @@ static struct {
 	pthread_cond_t wake, done;
 	bool running;
 	unsigned asked, answered; /* requests of config_watch_refresh() */
+	unsigned stored;	  /* the last of them whose round has also stored the text */
+	struct config *started;	  /* a share, until the thread has compared it; or NULL */
 	uint64_t busy_since;	  /* reactor_now_ms(); 0: the thread sleeps */
 	struct verdict last;	  /* only the thread writes it */
 } watch = { .lock = PTHREAD_MUTEX_INITIALIZER,
@@ -111,6 +115,8 @@ static bool compare(struct verdict *v)
 	v->difference = next ? config_compare(running, next) : CONFIG_CHANGED;
 	if (!next && said)
 		keep_first_error(said, v->error);
+	if (next)
+		opened_targets_describe(running, next, v->refusal, sizeof(v->refusal));
 	config_free(next);
 	free(said);
 	return v->difference != CONFIG_CHANGED ||
@@ -191,6 +197,11 @@ static void store_text(void)
 	static struct config *stored; /* a share */
 	const struct config *c = watch.last.running;
 
+	if (watch.started) {
+		opened_targets_report(watch.started);
+		config_free(watch.started);
+		watch.started = NULL;
+	}
 	if (c)
 		served_luns_keep(c);
 	if (!c || c->failover || c == stored || shared_config_keep(c) || applied_store(c))
@@ -240,11 +251,18 @@ static void watch_main(void *arg)
 		until = deadline_in(CLOCK_MONOTONIC, POLL_MS);
 		pthread_mutex_lock(&watch.lock);
 		watch.busy_since = 0;
+		watch.stored = asked;
+		pthread_cond_broadcast(&watch.done);
 		while (watch.asked == watch.answered &&
 		       !pthread_cond_clockwait(&watch.wake, &watch.lock, CLOCK_MONOTONIC, &until))
 			;
 	}
 	pthread_mutex_unlock(&watch.lock);
+}
+
+void config_watch_check_start(const struct config *c)
+{
+	watch.started = config_share(c);
 }
 
 void config_watch_start(struct installed_program program)
@@ -267,7 +285,8 @@ void config_watch_end(void)
 	pthread_mutex_unlock(&watch.lock);
 }
 
-void config_watch_refresh(void)
+/* reached: watch.answered or watch.stored. */
+static void await_round(const unsigned *reached)
 {
 	const struct timespec until = deadline_in(CLOCK_MONOTONIC, REFRESH_MS);
 
@@ -277,11 +296,21 @@ void config_watch_refresh(void)
 		const unsigned ticket = ++watch.asked;
 
 		pthread_cond_signal(&watch.wake);
-		while ((int)(watch.answered - ticket) < 0 &&
+		while ((int)(*reached - ticket) < 0 &&
 		       !pthread_cond_clockwait(&watch.done, &watch.lock, CLOCK_MONOTONIC, &until))
 			;
 	}
 	pthread_mutex_unlock(&watch.lock);
+}
+
+void config_watch_refresh(void)
+{
+	await_round(&watch.answered);
+}
+
+void config_watch_store(void)
+{
+	await_round(&watch.stored);
 }
 
 bool config_watch_refresh_program(void)
@@ -323,7 +352,7 @@ static json_t *difference_json(const struct verdict *v)
 			       v->error);
 	if (v->difference == CONFIG_CHANGED)
 		return warning("changed", "config_changed",
-			       "has changes that the daemon has not applied", "");
+			       "has changes that the daemon has not applied", v->refusal);
 	return warning("needs_restart", "config_needs_restart",
 		       "has changes that a reload cannot apply", "");
 }

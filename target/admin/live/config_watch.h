@@ -29,6 +29,8 @@ struct installed_program {
 	bool (*check_start)(const struct config *running, char *why, size_t size);
 };
 
+/* Before config_watch_start(): the thread is to call opened_targets_report() for c. */
+void config_watch_check_start(const struct config *c);
 /* Main thread, once each. After the end the thread no longer uses what the daemon serves. */
 void config_watch_start(struct installed_program program);
 void config_watch_end(void);
@@ -36,6 +38,8 @@ void config_watch_end(void);
 void config_watch_refresh(void);
 /* The same, without allowing for an unfinished installation. False: its check has not ended. */
 bool config_watch_refresh_program(void);
+/* As config_watch_refresh(), and also waits until the applied text is stored. */
+void config_watch_store(void);
 /*
  * The member "config_file" of the status as holdfast-control(7) describes it, as a new reference;
  * JSON null if all is well. Any thread but a reactor's, within a visit. Does not block.
