@@ -83,6 +83,12 @@ void tie_bind(const struct tie_lun *l, const uint8_t uuid[16]);
 MUST_USE int tie_replace_disk(const char *path, const char *state_dir, const uint8_t uuid[16]);
 
 /*
+ * Whether m is the mark of a block device that its LU was served with, and has left for other
+ * storage. It is never served as that LU again, so another disk may move to it. May block.
+ */
+bool tie_is_freed_device(const char *state_dir, const struct disk_mark *m);
+
+/*
  * Checks that the disk and its state belong together and then does the same as saved_open(). Call
  * it when we hold the disk's lock. A refusal changes nothing, so the caller may try again: a state
  * directory that has been mounted since is found. On refusal (-ESTALE) *verdict has the reason, and

@@ -6,6 +6,7 @@ import os
 import pathlib
 import random
 import re
+import select
 import shutil
 import signal
 import string
@@ -297,9 +298,11 @@ class Files(LiveTest):
     def test_the_command_is_interrupted(self):
         with self.writing():
             command = self.start_and_hold(self.moved)
+            self.assertNotIn("repeat", self.text("job", "list"))
             command.send_signal(signal.SIGINT)
-            self.assertIn("the job continues", self.finish(command, -signal.SIGINT))
+            self.assertRegex(self.finish(command, -signal.SIGINT), "(?s)the job continues.*repeat this command")
             soon(lambda: self.jobs()[0]["done"] == self.SIZE)
+            self.assertIn("repeat that command", self.text("job", "list"))
             other = f"second={self.new}/other.img"
             self.await_commands()
             [part] = self.new.glob("*.part-*")
@@ -458,6 +461,25 @@ class Devices(LiveTest):
         self.text("backup", "run", "job")
         self.assertNotIn("chain_broken", self.daemon.text())
 
+    def test_a_freed_device_takes_another_disk(self):
+        """Online, and then offline."""
+        bare, larger, _ = self.drives.paths
+        self.recover(f"disk={bare}")
+        self.is_refused("is the path of another LUN", f"second={bare}", "second=overwrite")
+        self.recover(f"disk={self.new}/disk.img")
+        self.is_refused("second=overwrite", f"second={bare}")
+        with self.writing():
+            self.recover(f"second={bare}", "second=overwrite")
+        self.assert_bytes("second", self.expected)
+        self.recover(f"second={larger}")
+        self.text("lun", "offline", "--force", "disk")
+        self.recover(f"disk={bare}", "disk=overwrite", "--hosts-restarted")
+        self.assertFalse(self.result["luns"][0]["stays_online"])
+        self.stop()
+        self.start_daemon()
+        self.assertEqual((self.states(), self.stored("disk").resolve()), (["ready"] * 3, pathlib.Path(bare)))
+        self.assert_restored([2, 2, 2])
+
     def test_the_plan_says_that_data_dir_stays(self):
         places = [f"{name}={drive}" for name, drive in zip(("disk", "second", "quorum"), self.drives.paths)]
         self.assertNotIn("data_dir", str(self.plan(*places[1:])["notes"]))
@@ -586,6 +608,43 @@ class Offered(LiveTest):
         self.assertEqual(self.states(), ["ready", "strange_state", "ready"])
         self.text("lun", "set", "--force", "second", f"path={self.data}/second.img")
         self.assert_served_from(self.data / "second.img")
+
+    def test_a_write_that_the_copy_lacks_waits_for_the_withdrawal(self):
+        injector, at = self.inject_into_daemon(), self.SIZE - BLOCK
+        self.mount(self.new, "4M")
+        self.offer()
+        with contextlib.suppress(OSError), open(self.new / "ballast", "wb", buffering=0) as ballast:
+            while ballast.write(bytes(M)):
+                pass
+        session = self.login("a")
+        self.ask(session, "second", "00")
+        injector.arm(HOLD, 1, "unlink .successor")
+        session.send(NUMBERS["second"], *nexus.COMMANDS["fill"](at // 512, BLOCK, 9))
+        soon(injector.hit)
+        self.assertEqual((self.luns()["second"]["tasks"], select.select([session.s], [], [], .2)[0]), (1, []))
+        injector.disarm()
+        self.assertEqual((session.status(), list(self.state_dir.glob("*.successor"))), (0, []))
+        self.expected[at:] = b"\x09" * BLOCK
+        self.assert_served_from(self.data / "second.img")
+
+    def test_the_switch_waits_for_a_write_that_hangs(self):
+        """The configuration names the copy meanwhile. But that is served only with this write, so a later one stays the last."""
+        hang = self.dir / "hang"
+        self.text("lun", "set", "second", f"filters=fault:op=write,hang,off={BLOCK},len=512,while={hang}")
+        self.offer()
+        session = self.login("a")
+        self.does(session, "second", "sync")
+        hang.touch()
+        session.send(NUMBERS["second"], *nexus.COMMANDS["fill"](8, 2 * BLOCK, 9))
+        soon(lambda: self.luns()["second"]["tasks"])
+        self.set_path("second.img", self.new / "second.img")
+        self.assertIn("second", self.request(cmd="reload", force=True)["unserved"])
+        self.assertFalse(self.luns()["second"]["served"])
+        hang.unlink()
+        soon(lambda: self.luns()["second"]["served"])
+        self.write_once(7)
+        self.expected[2 * BLOCK:3 * BLOCK] = b"\x09" * BLOCK
+        self.assert_served_from(self.new / "second.img")
 
     def test_the_copy_fails_while_the_lun_is_closed(self):
         injector = self.inject_into_daemon()

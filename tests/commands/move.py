@@ -125,7 +125,9 @@ class Healthy(MoveTest):
 
     def test_an_open_backup_keeps_its_overlay(self):
         self.text("backup", "open", "--force", "job", "disk", "b")
+        self.assertNotIn("overlay", str(self.plan(f"second={self.new}/second.img")["notes"]))
         self.assertEqual(self.recover(self.mapping), "moved moved moved")
+        self.assertIn(f"disk-backup keeps its writes in {self.data}/disk-backup.overlay", str(self.result["notes"]))
         self.assertEqual(self.states(), ["ready"] * 4)
         self.assertIn(f"overlay: {self.data}/disk-backup.overlay", self.config.read_text())
 

@@ -14,6 +14,7 @@
 #include "target/serve/manage/daemon_state.h"
 #include "target/serve/manage/mirror_parts.h"
 #include "target/serve/qos/drive_turn.h"
+#include "target/state/tie.h"
 
 enum {
 	FILE_BLOCK = 4096, /* these two: the least amount of zeroes that becomes a hole */
@@ -90,7 +91,8 @@ static const char *obstacle_of(const struct mirror *m)
 
 	if (mark_is_unread(unmarked))
 		return strerror(-unmarked);
-	if (!unmarked && memcmp(mark.uuid, m->mark.uuid, sizeof(mark.uuid)) != 0)
+	if (!unmarked && memcmp(mark.uuid, m->mark.uuid, sizeof(mark.uuid)) != 0 &&
+	    !tie_is_freed_device(daemon_state.state_dir, &mark))
 		return "it is the disk of another LUN";
 	if (m->to.size < m->size || (!m->to.device && m->to.size > m->size))
 		return "its size is not that of the disk";

@@ -8,6 +8,7 @@
 #include "target/state/device_id.h"
 #include "target/state/mark.h"
 #include "target/state/saved.h"
+#include "target/state/tie.h"
 #include "target/tools/init/devices.h"
 #include "target/tools/init/storage.h"
 #include "target/tools/recover/replace_steps.h"
@@ -49,14 +50,18 @@ static void check_mark(struct recover *r, const json_t *lun, const struct config
 	const char *path = json_get_text(lun, "path");
 	struct disk_mark m;
 	uint8_t uuid[16];
-	bool copied;
+	bool copied, is_foreign;
+	const bool replaces_mark = recover_fate(lun) == FATE_MOVED && !l->readonly;
 	const int err = mark_get(path, r->old->state_dir, &m, &copied);
 
 	if (err == -ENODATA || !recover_io(r, err, "read the mark of", path) ||
 	    !text_uuid(json_get_text(lun, "uuid"), uuid))
 		return;
+	is_foreign = memcmp(m.uuid, uuid, sizeof(uuid)) != 0;
+	if (is_foreign && replaces_mark && tie_is_freed_device(r->old->state_dir, &m))
+		return;
 	/* The daemon would refuse it, but only after the LUN has left its old storage. */
-	if (memcmp(m.uuid, uuid, sizeof(uuid)) != 0)
+	if (is_foreign)
 		recover_obstacle(r, "%s has the data of LUN %s: choose another device", path,
 				 basename(m.lun));
 	else if (!blank && m.version && !replace_is_outdated(r->old, &m))
@@ -332,6 +337,30 @@ static void plan_data_dir(struct recover *r)
 	json_decref(dir);
 }
 
+/* An opened backup is temporary, so its overlay is not copied. */
+static void note_overlay(struct recover *r, const struct config_lun *l)
+{
+	json_t *mapped = recover_map(r, l->overlay);
+	const bool is_mapped = strcmp(json_string_value(mapped) ?: l->overlay, l->overlay) != 0;
+	const bool data_dir_leaves =
+		json_object_get(r->plan, "data_dir") && is_below(l->overlay, r->old->data_dir);
+
+	if (is_mapped || data_dir_leaves)
+		recover_note(r,
+			     "the opened backup %s keeps its writes in %s. Close it before you "
+			     "remove that drive" USAGE ", with 'holdfast backup close %s'",
+			     l->name, l->overlay, l->name);
+	json_decref(mapped);
+}
+
+static void note_overlays(struct recover *r)
+{
+	for (unsigned t = 0; t < r->old->ntargets; t++)
+		for (unsigned k = 0; k < r->old->targets[t].nluns; k++)
+			if (r->old->targets[t].luns[k].overlay)
+				note_overlay(r, &r->old->targets[t].luns[k]);
+}
+
 bool replace_plan_disks(struct recover *r)
 {
 	bool restores = false;
@@ -346,5 +375,6 @@ bool replace_plan_disks(struct recover *r)
 	if (!restores && !json_array_size(json_object_get(r->plan, "obstacles")))
 		recover_obstacle(r, "none of the lost disks has a backup");
 	plan_data_dir(r);
+	note_overlays(r);
 	return !r->error.kind;
 }

@@ -24,6 +24,7 @@
 #include "target/config/config_look.h"
 #include "target/state/mark.h"
 #include "target/state/state_file.h"
+#include "target/state/tie.h"
 #include "target/tools/init/protect.h"
 #include "target/tools/recover/replace_steps.h"
 #include "target/tools/txn/txn_job.h"
@@ -198,7 +199,8 @@ static int open_device(struct move *m)
 	if (mark_is_unread(err))
 		return err;
 	/* No LUN has it while it is copied, so it may have become another LUN's meanwhile. */
-	if (!err && memcmp(mark.uuid, d->uuid, sizeof(d->uuid)) != 0)
+	if (!err && memcmp(mark.uuid, d->uuid, sizeof(d->uuid)) != 0 &&
+	    !tie_is_freed_device(m->p->r->cfg->state_dir, &mark))
 		return -EBUSY;
 	m->claim = open(m->path, O_RDONLY | O_EXCL | O_CLOEXEC);
 	if (m->claim < 0)

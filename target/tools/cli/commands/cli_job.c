@@ -4,6 +4,8 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "target/config/config_backup.h"
+#include "target/runtime/base/json.h"
 #include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/terminal/cli_error.h"
 #include "target/tools/cli/terminal/cli_table.h"
@@ -155,6 +157,24 @@ void cli_job_end(struct cli_job *j)
 
 /* ---- job list, job cancel -------------------------------------------------------------------- */
 
+/* Only the command can switch a disk to its copy, and it may have been interrupted. */
+static void note_complete_move(FILE *out, json_t *jobs)
+{
+	json_t *job;
+	size_t i;
+
+	json_array_foreach(jobs, i, job) {
+		const uint64_t total = json_get_int(job, "total");
+		const bool is_copied = total && json_get_int(job, "done") == total;
+
+		if (is_copied && txn_string_is(job, "kind", CONFIG_MOVING_JOB))
+			(void)fprintf(out,
+				      "The copy of job %lld is complete. If its 'holdfast storage "
+				      "replace' no longer runs, repeat that command.\n",
+				      json_integer_value(cli_at(job, "job")));
+	}
+}
+
 void cli_show_jobs(FILE *out, json_t *result)
 {
 	static const struct cli_column columns[] = {
@@ -169,6 +189,7 @@ void cli_show_jobs(FILE *out, json_t *result)
 		cli_table(out, "", columns, sizeof(columns) / sizeof(columns[0]), jobs);
 	else
 		(void)fputs("no jobs\n", out);
+	note_complete_move(out, jobs);
 }
 
 void cli_show_cancelled(FILE *out, json_t *result)
