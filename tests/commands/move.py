@@ -131,12 +131,17 @@ class Healthy(MoveTest):
         self.assertEqual(self.states(), ["ready"] * 4)
         self.assertIn(f"overlay: {self.data}/disk-backup.overlay", self.config.read_text())
 
+    def test_a_configuration_copy_does_not_alter_a_plan(self):
+        """The daemon writes one beside a moved disk, which may happen between the review of the next plan and its start."""
+        self.recover(f"disk={self.new}/disk.img")
+        soon(lambda: list(self.copies(self.new)))
+        self.assertNotIn(".holdfast-config", str(self.plan(f"second={self.new}/second.img")))
+
     def test_data_dir_follows_its_last_disk(self):
         self.mount(self.new, "128M")
         for name in "disk", "quorum", "second":
             self.assertIn(f"data_dir: {self.data}\n", self.config.read_text())
             self.recover(f"{name}={self.new}/disks/{name}.img")
-            soon(lambda: list(self.copies(self.new / "disks")))  # the next plan lists that file
         self.assertIn(f"data_dir becomes {self.new}/disks", self.result["notes"])
         shutil.rmtree(self.data)
         self.text("backup", "open", "--force", "job", "disk", "b")
