@@ -28,11 +28,14 @@ int config_keeper_get(bool renew, const atomic_bool *cancel, json_t **copy);
 bool config_keeper_may_be_held(void);
 
 /*
- * The member "config_copy" of the status (holdfast-control(7)) without the destinations, as a new
- * reference; NULL for a shared configuration. Within a visit; does not block.
+ * The copy in `where` is not current. err is -ESTALE if another server has replaced it, and
+ * -EINPROGRESS if it waits for a recovery. Called under a lock, so it must not block.
  */
-json_t *config_keeper_json(void);
-/* Adds to the "warnings" of that object. err -ESTALE has its own text, in place of `why`. */
-void config_keeper_warn(json_t *status, const char *where, int err, const char *why);
+typedef void config_copy_outdated_fn(void *arg, const char *where, int err, const char *why);
+/*
+ * The member "config_copy" of the status (holdfast-control(7)) without the destinations and the
+ * warnings, as a new reference; NULL for a shared configuration. Within a visit; does not block.
+ */
+json_t *config_keeper_json(config_copy_outdated_fn *outdated, void *arg);
 
 #endif

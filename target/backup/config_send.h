@@ -6,6 +6,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "target/backup/config_keeper.h"
+
 struct config_backup;
 struct destination;
 
@@ -17,6 +19,6 @@ struct destination;
 bool config_send(struct destination *d, const struct config_backup *job);
 
 /* config_keeper_json() with the destinations, or JSON null. Within a visit; does not block. */
-json_t *config_copy_json(void);
+json_t *config_copy_json(config_copy_outdated_fn *outdated, void *arg);
 
 #endif

@@ -7,7 +7,6 @@ import re
 import shutil
 import socket
 import subprocess
-import threading
 import time
 import urllib.request
 import uuid
@@ -291,27 +290,9 @@ class Problems(CommandTest):
         self.assertEqual(store["free"] + store["used"], fs.f_blocks * fs.f_frsize)
         self.assertRegex(self.text("status"), f"{self.dir}:\n .* free, .* used, 6(.0)?M promised to 2 LUNs")
 
-    def test_daemon_of_0_4_0(self):
-        self.text("lun", "offline", "disk")
-        self.agree("warning", "lun_offline")
-        answer = self.answer(cmd="status")
-        for member in "problems", "health", "stores", "hosts":
-            answer["result"].pop(member, None)
-        for member in "served", "repair", "degree", "title", "effect", "action", "commands":
-            del answer["result"]["troubles"][0][member]
-
-        def serve():
-            with server.accept()[0] as client, client.makefile("rb") as requests:
-                requests.readline()
-                client.sendall(json.dumps(answer).encode() + b"\n")
-        with socket.create_server(str(self.dir / "old"), family=socket.AF_UNIX) as server:
-            for options, text in ([], "WARNING: disk: "), (["--check"], "HOLDFAST WARNING: disk: "), (["--counts"], "served 1\ntotal 2\n"):
-                threading.Thread(target=serve, daemon=True).start()
-                self.assertIn(text, self.bare("--socket", self.dir / "old", "status", *options).out)
-
     def test_suggested_commands_parse(self):
         """Advice may name a command without its arguments."""
-        files = [file for folder in ("runtime/base", "admin/control", "admin/status")
+        files = [file for folder in ("admin/health", "admin/control", "admin/status")
                  for file in pathlib.Path("target", folder).glob("*.c")]
         source = re.sub(r'"\s+"', "", "".join(file.read_text() for file in files))
         names = self.command_names()

@@ -124,6 +124,9 @@ ok "and does not warn" well
 echo '{"valid_until_s": 2000000000, "warnings": [{"kind": "pair_fencing", "subject": "b", "text": "no device"}]}' > "$D/pair"
 hf --json status
 ok "the monitor's warnings are problems" json '[.problems[] | .kind, .subject] == ["pair_fencing", "b"]'
+echo '{"valid_until_s": 2000000000, "warnings": [{"kind": "pair_new", "subject": "b", "text": "t", "advice": "a", "severity": "critical"}]}' > "$D/pair"
+hf --json status
+ok "so is a kind of a newer monitor" json '[.problems[] | .kind, .key, .advice] == ["pair_new", "CRITICAL/pair/b/pair_new", "a"]'
 for text in '{"valid_until_s": 1, "warnings": []}' '{'; do
 	echo "$text" > "$D/pair"
 	hf status

@@ -4,6 +4,7 @@
 #include "target/backup/live_move.h"
 #include "target/config/config_text.h"
 #include "target/admin/control/control_rq.h"
+#include "target/admin/health/problem_list.h"
 #include "target/runtime/log/log.h"
 #include "target/admin/status/query_backup.h"
 
@@ -11,7 +12,11 @@ enum { MIN_AGE_MAX_S = 520 * 7 * 86400 };
 
 json_t *control_backup_list(struct control_request *rq)
 {
-	return control_answer(query_backups_json());
+	struct problem_list problems = { 0 };
+	json_t *result = query_backups_json(&problems);
+
+	problem_list_free(&problems);
+	return control_answer(result);
 }
 
 static json_t *started(const struct control_request *rq, uint64_t job)

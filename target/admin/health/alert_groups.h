@@ -3,7 +3,7 @@
  * Combines the problems or incidents that have one cause, so that a message names the failed
  * component once, with the number of hosts or LUNs that it affects. Pure.
  *
- * Items are combined if they have the same kind, level and health_group(). Those without a group
+ * Items are combined if they have the same kind, level and problem_group(). Those without a group
  * may have different causes, so they are combined only from ALERT_GROUP_KIND_MIN on.
  */
 #ifndef TARGET_HEALTH_ALERT_GROUPS_H

@@ -22,6 +22,7 @@
 
 struct config;
 struct error;
+struct problem_list;
 
 /*
  * status: query_status_json(), which is only called if there is a channel. Returns the milliseconds
@@ -31,7 +32,7 @@ unsigned notifier_poll(json_t *(*status)(uint64_t uptime_ms));
 /* Kills the running commands; the next daemon sends the message again. Control thread. */
 void notifier_stop(void);
 /* The member "notify" of the status: null, or the last failure. Any thread; does not block. */
-json_t *notifier_json(void);
+json_t *notifier_json(struct problem_list *problems);
 /*
  * Sends a test message on each configured channel, and calls alive() every second. Returns their
  * names as a new list; or NULL, with a failure in *e, whose text is empty if memory is out.

@@ -7,15 +7,16 @@
 #ifndef TARGET_HEALTH_RAID_H
 #define TARGET_HEALTH_RAID_H
 
-#include <jansson.h>
 #include <sys/types.h>
+
+struct problem_list;
 
 struct raid_user {
 	const char *lun; /* NULL: state_dir */
 	dev_t dev;	 /* its block device, or that of its file system */
 };
 
-/* A new array, with a warning for each degraded one at any depth below one of the users. */
-json_t *raid_warnings(const struct raid_user *users, unsigned n);
+/* Raises a problem for each degraded one at any depth below one of the users. */
+void raid_check(struct problem_list *problems, const struct raid_user *users, unsigned n);
 
 #endif

@@ -14,8 +14,7 @@
 
 #include "target/runtime/base/deadline.h"
 #include "target/runtime/base/job.h"
-#include "target/runtime/base/json.h"
-#include "target/runtime/base/problem_text.h"
+#include "target/admin/health/problem_list.h"
 #include "target/serve/cluster/served_luns.h"
 #include "target/serve/cluster/shared_config.h"
 #include "target/config/applied.h"
@@ -322,42 +321,38 @@ bool config_watch_refresh_program(void)
 
 /* ---- the status ------------------------------------------------------------------------------ */
 
-static json_t *warning(const char *state, const char *problem, const char *text, const char *why)
+static void raise_for_file(struct problem_list *problems, enum problem_kind kind, const char *text,
+			   const char *why)
 {
-	char sentence[2 * WHY_MAX];
-	json_t *o = json_object();
+	const struct config *cfg = daemon_cfg();
 
-	(void)snprintf(
-		sentence, sizeof(sentence), "%s%s%s%s",
-		daemon_cfg()->fallback ? "the last applied configuration is served; the file " : "",
-		text, *why ? ": " : "", why);
-	json_put_string(o, "path", daemon_cfg()->file);
-	json_put_string(o, "state", state);
-	json_put_string(o, "text", sentence);
-	return problem_describe(o, problem, "", NULL);
+	problem_raise(problems, &(struct problem){ kind, .path = cfg->file }, "%s%s%s%s",
+		      cfg->fallback ? "the last applied configuration is served; the file " : "",
+		      text, *why ? ": " : "", why);
 }
 
-static json_t *difference_json(const struct verdict *v)
+static void check_difference(struct problem_list *problems, const struct verdict *v)
 {
 	if (v->running != daemon_cfg() || v->difference == CONFIG_SAME)
-		return NULL;
+		return;
 	/* A start reads its files as root. */
 	if (v->running->user && strstr(v->error, EXPECT_READABLE))
-		return warning("invalid", "config_invalid/unreadable",
+		raise_for_file(problems, PROBLEM_CONFIG_INVALID_UNREADABLE,
 			       "cannot be checked or reloaded", v->error);
-	if (*v->error)
-		return warning("invalid", "config_invalid",
+	else if (*v->error)
+		raise_for_file(problems, PROBLEM_CONFIG_INVALID,
 			       v->running->failover ? "has errors"
 						    : "has errors, so the next start would fail",
 			       v->error);
-	if (v->difference == CONFIG_CHANGED)
-		return warning("changed", "config_changed",
+	else if (v->difference == CONFIG_CHANGED)
+		raise_for_file(problems, PROBLEM_CONFIG_CHANGED,
 			       "has changes that the daemon has not applied", v->refusal);
-	return warning("needs_restart", "config_needs_restart",
-		       "has changes that a reload cannot apply", "");
+	else
+		raise_for_file(problems, PROBLEM_CONFIG_NEEDS_RESTART,
+			       "has changes that a reload cannot apply", "");
 }
 
-static json_t *not_grown_json(const struct served *s)
+static void check_growth(struct problem_list *problems, const struct served *s)
 {
 	struct lu *const *lu = s->lus;
 	char why[WHY_MAX / 2], text[WHY_MAX];
@@ -367,34 +362,41 @@ static json_t *not_grown_json(const struct served *s)
 			if (!lun_not_grown(*lu, &s->cfg->targets[t].luns[i], why, sizeof(why)))
 				continue;
 			(void)snprintf(text, sizeof(text), "LUN %s: %s", (*lu)->id.name, why);
-			return warning("not_grown", "config_not_grown",
+			raise_for_file(problems, PROBLEM_CONFIG_NOT_GROWN,
 				       "has a size that a disk has not got, so the next start "
 				       "would not serve it",
 				       text);
+			return;
 		}
-	return NULL;
 }
 
-json_t *config_watch_json(void)
+static void check_stored(struct problem_list *problems)
 {
-	json_t *o;
+	if (daemon_cfg()->failover && applied_error())
+		raise_for_file(problems, PROBLEM_CONFIG_NOT_STORED,
+			       "has no copy in state_dir, so a failover would apply any edit",
+			       strerror(-applied_error()));
+	else if (copy_error)
+		raise_for_file(problems, PROBLEM_CONFIG_NOT_STORED,
+			       "has an unreadable copy in state_dir, so a failover would fail",
+			       strerror(copy_error));
+}
+
+json_t *config_watch_json(struct problem_list *problems)
+{
+	const unsigned first = problems->count;
 
 	pthread_mutex_lock(&watch.lock);
 	/* Where the file's own errors prevent a start, another version would not help. */
 	if (*installed.error && (daemon_cfg()->failover || !*watch.last.error))
-		o = warning("unsupported", "config_unsupported",
-			    "cannot be served by the installed daemon", installed.error);
+		raise_for_file(problems, PROBLEM_CONFIG_UNSUPPORTED,
+			       "cannot be served by the installed daemon", installed.error);
 	else
-		o = difference_json(&watch.last);
+		check_difference(problems, &watch.last);
 	pthread_mutex_unlock(&watch.lock);
-	o = o ?: not_grown_json(served());
-	if (!o && daemon_cfg()->failover && applied_error())
-		o = warning("not_stored", "config_not_stored",
-			    "has no copy in state_dir, so a failover would apply any edit",
-			    strerror(-applied_error()));
-	if (!o && copy_error)
-		o = warning("not_stored", "config_not_stored",
-			    "has an unreadable copy in state_dir, so a failover would fail",
-			    strerror(copy_error));
-	return o ?: json_null();
+	if (problems->count == first)
+		check_growth(problems, served());
+	if (problems->count == first)
+		check_stored(problems);
+	return problem_warning_json(problems, first);
 }

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 struct config;
+struct problem_list;
 
 struct installed_program {
 	/* Changes with the program's file. 0: it is the running program. */
@@ -44,6 +45,6 @@ void config_watch_store(void);
  * The member "config_file" of the status as holdfast-control(7) describes it, as a new reference;
  * JSON null if all is well. Any thread but a reactor's, within a visit. Does not block.
  */
-json_t *config_watch_json(void);
+json_t *config_watch_json(struct problem_list *problems);
 
 #endif

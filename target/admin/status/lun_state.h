@@ -11,17 +11,18 @@
 #include <stdint.h>
 
 #include "backends/trouble.h"
+#include "target/admin/health/problem_kinds.h"
 
 struct io_errors_evidence;
 struct lu;
 struct lu_value;
 
 struct lun_state {
-	const char *name;    /* "state" in JSON */
-	const char *text;    /* description, as in "LUN csv: ..." */
-	const char *problem; /* its row in base/problem_kinds.c; NULL: nothing needs to be done */
-	bool unserved;	     /* no host is served */
-	bool unknown;	     /* the reservations we have for it may be wrong */
+	const char *name;	   /* "state" in JSON */
+	const char *text;	   /* description, as in "LUN csv: ..." */
+	enum problem_kind problem; /* PROBLEM_NONE: nothing needs to be done */
+	bool unserved;		   /* no host is served */
+	bool unknown;		   /* the reservations we have for it may be wrong */
 	/* "critical": hosts miss something or will lose data; "warning"; NULL: all is well */
 	const char *severity;
 };
@@ -46,10 +47,13 @@ bool lun_state_elsewhere(const struct lun_state *s);
 /* Whether this daemon has the LUN open and executes its commands. */
 bool lun_state_served(const struct lun_state *s);
 
+/* Whether its severity is "critical". */
+bool lun_state_critical(const struct lun_state *s);
+
 /* All states, the worst first. NULL: there are no more. */
 const struct lun_state *lun_state_at(unsigned i);
 
-/* Puts the words of its problem (base/problem_text.h), or a null "advice", into o. Returns o. */
+/* Puts the words of its problem (health/problem_text.h), or a null "advice", into o. Returns o. */
 json_t *lun_state_describe(json_t *o, const struct lu *lu, const struct lun_state *s);
 /* The same with "state", "served" and "state_text". */
 void lun_state_put(json_t *o, const struct lu *lu, const struct lun_state *s);

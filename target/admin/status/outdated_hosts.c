@@ -1,58 +1,61 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/admin/status/outdated_hosts.h"
 
+#include <stddef.h>
+#include <stdio.h>
+
 #include "target/runtime/base/hex.h"
 #include "target/runtime/base/host_steps.h"
 #include "target/runtime/base/json.h"
-#include "target/runtime/base/problem_text.h"
+#include "target/admin/health/problem_list.h"
 #include "target/serve/lu/lu.h"
 #include "target/serve/manage/outdated.h"
 
-static json_t *warning_of(const struct host_device *d)
+static void raise_outdated(struct problem_list *problems, const struct host_device *d)
 {
-	const char *initiator = d->session->nexus->initiator;
 	const bool other_disk = d->in_use == DEVICE_OTHER_DISK;
 	const struct lu_ident *id = lu_known(d->lu);
-	json_t *text = json_sprintf(
-		"%s uses a device for LUN %u (%s) that %s; its writes %s refused", initiator,
-		d->lun, id->name,
-		other_disk ? "was created for another disk" : "is older than the disk's data",
-		d->refused ? "were" : "will be");
-	json_t *o = json_pack("{s:s, s:s, s:s, s:i, s:o, s:s}", "kind", "host_outdated", "subject",
-			      initiator, "severity", d->refused ? "critical" : "warning", "degree",
-			      0, "text", text, "lun", id->name);
-	char naa[2 * LU_NAA_LEN + 1];
+	struct problem problem = { PROBLEM_HOST_OUTDATED, d->session->nexus->initiator,
+				   .critical = d->refused, .lun = id->name };
+	char naa[2 * LU_NAA_LEN + 1], line[PROBLEM_TEXT_MAX];
 
-	problem_describe(o, other_disk ? "host_outdated/number" : "host_outdated", initiator, NULL);
-	json_put_string(o, "detail", json_get_text(o, "text"));
-	if (other_disk)
-		return o;
-	hex_put(naa, id->naa, lu_naa_len(id->naa));
-	problem_add_command(
-		o, "create a new device, on a Linux host",
-		json_sprintf(HOST_FLUSH_MAP " " HOST_DELETE_PATHS " && " HOST_RESCAN, naa, naa));
-	return o;
+	if (other_disk) {
+		problem.kind = PROBLEM_HOST_OUTDATED_NUMBER;
+	} else {
+		hex_put(naa, id->naa, lu_naa_len(id->naa));
+		(void)snprintf(line, sizeof(line),
+			       HOST_FLUSH_MAP " " HOST_DELETE_PATHS " && " HOST_RESCAN, naa, naa);
+		problem.command =
+			(struct problem_command){ "create a new device, on a Linux host", line };
+	}
+	problem_raise(problems, &problem,
+		      "%s uses a device for LUN %u (%s) that %s; its writes %s refused",
+		      problem.subject, d->lun, id->name,
+		      other_disk ? "was created for another disk" : "is older than the disk's data",
+		      d->refused ? "were" : "will be");
 }
 
-/* A host has one warning: of its first device with a refused write, or else of its first. */
-static void add_warning(void *by_host, const struct host_device *d)
+/* A host has one problem: of its first device with a refused write, or else of its first. */
+static void check_device(void *arg, const struct host_device *d)
 {
+	struct problem_list *problems = arg;
 	const char *initiator = d->session->nexus->initiator;
-	const json_t *earlier = json_object_get(by_host, initiator);
+	struct problem *earlier = problem_list_find(problems, PROBLEM_HOST_OUTDATED, initiator);
 
-	if (!earlier || (d->refused && !strcmp(json_get_text(earlier, "severity"), "warning")))
-		json_object_set_new(by_host, initiator, warning_of(d));
+	if (!earlier) {
+		raise_outdated(problems, d);
+	} else if (d->refused && !earlier->critical) {
+		const ptrdiff_t place = earlier - problems->items;
+
+		raise_outdated(problems, d);
+		if (!problems->incomplete)
+			problems->items[place] = problems->items[--problems->count];
+	}
 }
 
-void outdated_hosts_warnings(json_t *warnings)
+void outdated_hosts_check(struct problem_list *problems)
 {
-	json_t *by_host = json_object(), *warning;
-	const char *initiator;
-
-	outdated_each_in_use(add_warning, by_host);
-	json_object_foreach(by_host, initiator, warning)
-		json_array_append(warnings, warning);
-	json_decref(by_host);
+	outdated_each_in_use(check_device, problems);
 }
 
 struct lu_hosts {

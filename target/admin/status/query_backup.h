@@ -5,7 +5,9 @@
 
 #include <jansson.h>
 
+struct problem_list;
+
 /* {"jobs": [...], "warnings": [...]}, as a new reference. */
-json_t *query_backups_json(void);
+json_t *query_backups_json(struct problem_list *problems);
 
 #endif

@@ -4,20 +4,11 @@
 #include "backends/backend.h"
 #include "target/config/group_clashes.h"
 #include "target/runtime/base/json.h"
-#include "target/runtime/base/problem_text.h"
+#include "target/admin/health/problem_list.h"
 #include "target/serve/lu/lu.h"
 #include "target/serve/manage/open.h"
 
-static void add_critical(json_t *list, const char *kind, const struct config_lun *l,
-			 const char *text)
-{
-	json_t *o = json_pack("{s:s, s:s, s:s, s:o}", "kind", kind, "subject", l->name, "severity",
-			      "critical", "text", json_sprintf("LUN %s: %s", l->name, text));
-
-	json_array_append_new(list, problem_describe(o, kind, l->name, NULL));
-}
-
-void query_drive_warnings(json_t *list, const struct query_lu *v, unsigned n)
+void query_drives_check(struct problem_list *problems, const struct query_lu *v, unsigned n)
 {
 	json_t *clashes = json_load_file(GROUP_CLASHES, 0, NULL);
 
@@ -27,11 +18,17 @@ void query_drive_warnings(json_t *list, const struct query_lu *v, unsigned n)
 		if (!l || !l->path)
 			continue;
 		if (backend_lacks_label(q->lu->be))
-			add_critical(list, "drive_label_missing", l,
-				     "its device has lost its label");
+			problem_raise(problems,
+				      &(struct problem){ PROBLEM_DRIVE_LABEL_MISSING, l->name,
+							 .critical = true },
+				      "LUN %s: its device has lost its label", l->name);
 		if (!l->data_offset && json_has_text(clashes, l->path))
-			add_critical(list, "drive_group_clash", l,
-				     "a volume group on it has the name of one of the server's");
+			problem_raise(problems,
+				      &(struct problem){ PROBLEM_DRIVE_GROUP_CLASH, l->name,
+							 .critical = true },
+				      "LUN %s: a volume group on it has the name of one of the "
+				      "server's",
+				      l->name);
 	}
 	json_decref(clashes);
 }

@@ -3,11 +3,9 @@
 #ifndef TARGET_STATUS_QUERY_DRIVES_H
 #define TARGET_STATUS_QUERY_DRIVES_H
 
-#include <jansson.h>
-
 #include "target/admin/status/query.h"
 
-/* Appends to the list `store_warnings` of the status. It waits for no disk. */
-void query_drive_warnings(json_t *list, const struct query_lu *v, unsigned n);
+/* For the member "store_warnings" of the status. It waits for no disk. */
+void query_drives_check(struct problem_list *problems, const struct query_lu *v, unsigned n);
 
 #endif

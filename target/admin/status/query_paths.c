@@ -5,9 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "target/runtime/base/health.h"
 #include "target/runtime/base/json.h"
-#include "target/runtime/base/problem_text.h"
+#include "target/admin/health/problem_list.h"
 #include "target/runtime/log/log.h"
 #include "target/serve/manage/daemon_state.h"
 #include "target/serve/observe/paths.h"
@@ -62,17 +61,12 @@ static json_t *add_row(json_t *list, const struct host_survey *s)
 	return json_array_append_new(list, o) ? NULL : o;
 }
 
-/* ---- warnings -------------------------------------------------------------------------------- */
+/* ---- problems -------------------------------------------------------------------------------- */
 
 /* For a suggested command. Initiators choose their own names. */
 static const char *shell_safe(const char *name)
 {
 	return name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.:_-")] ? "INITIATOR" : name;
-}
-
-static const char *argument(const struct host_survey *s)
-{
-	return s->host ?: shell_safe(s->initiator);
 }
 
 /* Such as " from 10.0.0.1 at portal a on gateway b". */
@@ -87,19 +81,25 @@ static const char *place(const struct host_survey *s, const struct host_path *p,
 	return out;
 }
 
-/*
- * Takes over the text, and returns the warning borrowed. It has no repair: the fault is on
- * the host or in its network, and a name that an initiator claims is no reason to admit it.
- */
-static json_t *add_warning(const struct host_survey *s, const char *row, unsigned degree,
-			   json_t *text)
-{
-	json_t *o = json_pack("{s:s%, s:o, s:s, s:i, s:o}", "kind", row, strcspn(row, "/"),
-			      "subject", json_text(s->initiator), "severity", "warning", "degree",
-			      degree, "text", text);
+/* The survey's argument while the member "hosts" is collected. */
+struct hosts_report {
+	json_t *list;
+	struct problem_list *problems;
+};
 
-	problem_describe(o, row, s->initiator, argument(s));
-	return json_array_append_new(json_object_get(s->arg, "warnings"), o) ? NULL : o;
+static struct problem_list *problems_of(const struct host_survey *s)
+{
+	return ((const struct hosts_report *)s->arg)->problems;
+}
+
+/*
+ * It has no repair: the fault is on the host or in its network, and a name that an initiator claims
+ * is no reason to admit it.
+ */
+static struct problem host_problem(const struct host_survey *s, enum problem_kind kind)
+{
+	return (struct problem){ kind, s->initiator,
+				 .argument = s->host ?: shell_safe(s->initiator) };
 }
 
 /* Such as " at portal a and at portal b". */
@@ -122,20 +122,19 @@ static const char *down_portals(const struct host_survey *s, const struct target
 }
 
 /* Hosts that lack paths at the same portals have one cause. what: precedes those portals. */
-static void put_group(json_t *warning, const struct host_survey *s, const struct target_paths *t,
-		      const char *what)
+static void set_group(struct problem *problem, const struct host_survey *s,
+		      const struct target_paths *t, const char *what, char group[PROBLEM_TEXT_MAX])
 {
-	const char *advice =
+	char where[PHRASE_MAX];
+
+	(void)snprintf(group, PROBLEM_TEXT_MAX, "hosts %s%s", what, down_portals(s, t, where));
+	problem->group = group;
+	problem->group_advice =
 		t->missing.state == PATH_UNUSED
 			? "These paths have never been used. On each host, run the output of "
 			  "'holdfast host script HOST'."
 			: "Check what these paths share: the switch, and the server's cable and "
 			  "network adapter. 'holdfast host paths' lists all paths.";
-	char where[PHRASE_MAX];
-
-	json_object_set_new(
-		warning, "group",
-		health_group(s->initiator, advice, "hosts %s%s", what, down_portals(s, t, where)));
 }
 
 static bool has_one_left(const struct target_paths *t)
@@ -143,32 +142,23 @@ static bool has_one_left(const struct target_paths *t)
 	return t->have == 1 && t->overdue && t->missing.state != PATH_UNUSED;
 }
 
-static json_t *missing_text(const struct host_survey *s, const struct target_paths *t)
-{
-	char where[PHRASE_MAX];
-
-	place(s, &t->missing, where);
-	if (has_one_left(t))
-		return json_sprintf("%s has one path left to %s, and had %u. The path%s is down.",
-				    s->initiator, t->target, t->expected, where);
-	return json_sprintf("%s has %u of %u paths to %s. A path%s is missing.", s->initiator,
-			    t->have, t->expected, t->target, where);
-}
-
-static void add_refused(const struct host_survey *s, const struct host_path *p)
+static void raise_refused(const struct host_survey *s, const struct host_path *p)
 {
 	const char *name = path_new_name(p);
-	const char *renamed = s->host ? "host_refused/renamed" : "host_refused/unlisted";
-	char where[PHRASE_MAX];
-	json_t *text =
-		json_sprintf("The login of %s to %s%s was refused: %s.", s->initiator,
-			     *p->target ? p->target : "discovery", place(s, p, where), p->why);
-	json_t *o = add_warning(s, name ? renamed : "host_refused", 0, text);
+	struct problem problem = host_problem(s, PROBLEM_HOST_REFUSED);
+	char where[PHRASE_MAX], line[PROBLEM_TEXT_MAX];
 
-	if (name && s->host)
-		problem_add_command(o, "enter the new IQN",
-				    json_sprintf("holdfast host set %s initiators=%s", s->host,
-						 shell_safe(name)));
+	if (name && s->host) {
+		(void)snprintf(line, sizeof(line), "holdfast host set %s initiators=%s", s->host,
+			       shell_safe(name));
+		problem.kind = PROBLEM_HOST_REFUSED_RENAMED;
+		problem.command = (struct problem_command){ "enter the new IQN", line };
+	} else if (name) {
+		problem.kind = PROBLEM_HOST_REFUSED_UNLISTED;
+	}
+	problem_raise(problems_of(s), &problem, "The login of %s to %s%s was refused: %s.",
+		      s->initiator, *p->target ? p->target : "discovery", place(s, p, where),
+		      p->why);
 }
 
 static const char *lun_names(const struct disk_fault *f, char out[PHRASE_MAX])
@@ -178,110 +168,130 @@ static const char *lun_names(const struct disk_fault *f, char out[PHRASE_MAX])
 }
 
 /* It is critical only if the gateways could serve the host, and do not. */
-static void add_unreachable(const struct host_survey *s, const struct target_paths *worst)
+static void raise_unreachable(const struct host_survey *s, const struct target_paths *worst)
 {
 	const struct disk_fault *f = &s->disks.unreachable;
 	const bool standby = s->disks.standby_only;
-	char where[PHRASE_MAX], luns[PHRASE_MAX];
-	json_t *text, *o;
+	struct problem problem =
+		host_problem(s, standby ? PROBLEM_HOST_DISKS_STANDBY : PROBLEM_HOST_DISKS);
+	char where[PHRASE_MAX], luns[PHRASE_MAX], group[PROBLEM_TEXT_MAX];
 
-	text = json_sprintf("%s cannot use LUN %s, because the host has no session to %s%s. A "
-			    "path%s is missing.",
-			    s->initiator, lun_names(f, luns), standby ? "the owner" : "target ",
-			    standby ? "" : f->path.target, place(s, &f->path, where));
-	o = add_warning(s, standby ? "host_disks/standby" : "host_disks", MIN(f->luns, DEGREE_MAX),
-			text);
-	put_group(o, s, worst, "cannot use some of their LUNs, and lack paths");
-	if (standby)
-		json_put_string(o, "severity", "critical");
+	problem.critical = standby;
+	problem.degree = MIN(f->luns, DEGREE_MAX);
+	set_group(&problem, s, worst, "cannot use some of their LUNs, and lack paths", group);
+	problem_raise(problems_of(s), &problem,
+		      "%s cannot use LUN %s, because the host has no session to %s%s. A path%s is "
+		      "missing.",
+		      s->initiator, lun_names(f, luns), standby ? "the owner" : "target ",
+		      standby ? "" : f->path.target, place(s, &f->path, where));
 }
 
-static void add_unregistered(const struct host_survey *s)
+static void raise_unregistered(const struct host_survey *s)
 {
 	const struct disk_fault *f = &s->disks.unregistered;
+	struct problem problem = host_problem(s, PROBLEM_HOST_KEY);
 	char where[PHRASE_MAX], luns[PHRASE_MAX];
-	json_t *text = json_sprintf("%s cannot write to LUN %s through a path%s. The host's "
-				    "reservation key is registered only on its other paths.",
-				    s->initiator, lun_names(f, luns), place(s, &f->path, where));
 
-	/* Hosts register their paths one by one. */
-	json_put_int(add_warning(s, "host_key", f->luns, text), "grace_s", s->boot_us / 1000000);
+	problem.degree = f->luns;
+	problem.grace_s = s->boot_us / 1000000; /* hosts register their paths one by one */
+	problem_raise(problems_of(s), &problem,
+		      "%s cannot write to LUN %s through a path%s. The host's reservation key is "
+		      "registered only on its other paths.",
+		      s->initiator, lun_names(f, luns), place(s, &f->path, where));
 }
 
-static void add_lost(const struct host_survey *s, const struct host_verdict *h)
+static void raise_lost(const struct host_survey *s, const struct host_verdict *h)
 {
-	char where[PHRASE_MAX];
-	json_t *text =
-		json_sprintf("%s has lost all its paths, and did not log out. Its last path was%s.",
-			     s->initiator, place(s, h->last_lost, where));
+	struct problem problem = host_problem(s, PROBLEM_HOST_LOST);
+	char where[PHRASE_MAX], group[PROBLEM_TEXT_MAX];
 
-	put_group(add_warning(s, "host_lost", 0, text), s, &h->worst,
-		  "have lost all their paths, which were");
+	set_group(&problem, s, &h->worst, "have lost all their paths, which were", group);
+	problem_raise(problems_of(s), &problem,
+		      "%s has lost all its paths, and did not log out. Its last path was%s.",
+		      s->initiator, place(s, h->last_lost, where));
 }
 
-static void add_missing(const struct host_survey *s, const struct target_paths *t)
+static void raise_missing(const struct host_survey *s, const struct target_paths *t)
 {
-	json_t *o =
-		add_warning(s, t->missing.state == PATH_UNUSED ? "host_paths/unused" : "host_paths",
-			    t->overdue, missing_text(s, t));
+	const bool unused = t->missing.state == PATH_UNUSED;
+	struct problem problem =
+		host_problem(s, unused ? PROBLEM_HOST_PATHS_UNUSED : PROBLEM_HOST_PATHS);
+	char where[PHRASE_MAX], group[PROBLEM_TEXT_MAX];
 
-	put_group(o, s, t,
-		  t->missing.state == PATH_UNUSED ? "have not logged in" : "have lost their paths");
+	problem.degree = t->overdue;
+	set_group(&problem, s, t, unused ? "have not logged in" : "have lost their paths", group);
+	place(s, &t->missing, where);
+	if (has_one_left(t))
+		problem_raise(problems_of(s), &problem,
+			      "%s has one path left to %s, and had %u. The path%s is down.",
+			      s->initiator, t->target, t->expected, where);
+	else
+		problem_raise(problems_of(s), &problem,
+			      "%s has %u of %u paths to %s. A path%s is missing.", s->initiator,
+			      t->have, t->expected, t->target, where);
 }
 
 /* The grace period lets a session reconnect, and the administrator run the script. */
-static void add_missing_sessions(const struct host_survey *s, const struct target_paths *t)
+static void raise_missing_sessions(const struct host_survey *s, const struct target_paths *t)
 {
+	struct problem problem = host_problem(s, PROBLEM_HOST_PATHS_SESSIONS);
 	char where[PHRASE_MAX];
-	json_t *text = json_sprintf("%s has %u of %u sessions to %s on the path%s.", s->initiator,
-				    t->incomplete.sessions, t->per_path, t->target,
-				    place(s, &t->incomplete, where));
 
-	json_put_int(add_warning(s, "host_paths/sessions", 0, text), "grace_s",
-		     s->boot_us / 1000000);
+	problem.grace_s = s->boot_us / 1000000;
+	problem_raise(problems_of(s), &problem, "%s has %u of %u sessions to %s on the path%s.",
+		      s->initiator, t->incomplete.sessions, t->per_path, t->target,
+		      place(s, &t->incomplete, where));
 }
 
-static void add_warnings(const struct host_survey *s, const struct host_verdict *h)
+static void raise_stale(const struct host_survey *s, const char *target)
+{
+	const struct problem problem = host_problem(s, PROBLEM_HOST_CREDENTIALS);
+
+	problem_raise(problems_of(s), &problem,
+		      "The CHAP credentials of %s have changed since its login to %s.",
+		      s->initiator, target);
+}
+
+static void check_host(const struct host_survey *s, const struct host_verdict *h)
 {
 	if (h->refusal)
-		add_refused(s, h->refusal);
+		raise_refused(s, h->refusal);
 	if (s->disks.unregistered.luns)
-		add_unregistered(s);
+		raise_unregistered(s);
 	if (h->state == HOST_LOST)
-		add_lost(s, h);
+		raise_lost(s, h);
 	else if (s->disks.unreachable.luns)
-		add_unreachable(s, &h->worst);
+		raise_unreachable(s, &h->worst);
 	else if (h->worst.overdue)
-		add_missing(s, &h->worst);
+		raise_missing(s, &h->worst);
 	else if (h->lacks_sessions.target)
-		add_missing_sessions(s, &h->lacks_sessions);
+		raise_missing_sessions(s, &h->lacks_sessions);
 	if (h->stale)
-		add_warning(
-			s, "host_credentials", 0,
-			json_sprintf(
-				"The CHAP credentials of %s have changed since its login to %s.",
-				s->initiator, h->stale->target));
+		raise_stale(s, h->stale->target);
 }
 
 /* ---- hosts ----------------------------------------------------------------------------------- */
 
 static void add_host(const struct host_survey *s, const struct host_verdict *h)
 {
+	const struct hosts_report *report = s->arg;
+
 	if (s->host || h->state != HOST_OFF)
-		put_state(add_row(json_object_get(s->arg, "list"), s), s, h);
-	add_warnings(s, h);
+		put_state(add_row(report->list, s), s, h);
+	check_host(s, h);
 }
 
-json_t *query_hosts_json(void)
+json_t *query_hosts_json(struct problem_list *problems)
 {
 	const struct config *cfg = daemon_cfg();
-	json_t *o = survey_json(
-		(struct host_survey){ .each_host = add_host,
-				      .with_disks = true,
-				      .arg = json_pack("{s:[], s:[]}", "warnings", "list") });
-	json_t *list = json_object_get(o, "list"), *listed = json_object(), *row;
+	const unsigned first = problems->count;
+	json_t *list = json_array(), *listed = json_object(), *row;
+	struct hosts_report report = { list, problems };
+	struct host_survey survey = { .each_host = add_host, .with_disks = true, .arg = &report };
 	size_t i;
 
+	if (!host_survey_run(&survey))
+		problems->incomplete = true;
 	json_array_foreach(list, i, row)
 		json_put_bool(listed, json_get_text(row, "host"), true);
 	for (i = 0; i < cfg->nhosts; i++) {
@@ -292,9 +302,10 @@ json_t *query_hosts_json(void)
 			put_state(add_row(list, &s), &s, &(struct host_verdict){ HOST_NEW });
 	}
 	json_decref(listed);
-	host_admission_warnings(json_object_get(o, "warnings"));
-	outdated_hosts_warnings(json_object_get(o, "warnings"));
-	return o;
+	host_admission_check(problems);
+	outdated_hosts_check(problems);
+	return json_pack("{s:o, s:o}", "warnings", problem_warnings_json(problems, first), "list",
+			 list);
 }
 
 static void put_if_worse(const struct host_survey *s, const struct host_verdict *h)

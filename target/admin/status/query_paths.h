@@ -8,8 +8,10 @@
 
 #include <jansson.h>
 
+struct problem_list;
+
 /* The members "hosts" and "one_path" of the status. */
-json_t *query_hosts_json(void);
+json_t *query_hosts_json(struct problem_list *problems);
 json_t *query_one_path_json(void);
 /* Each expected path. only: as in struct host_survey. */
 json_t *query_paths_json(const char *only);

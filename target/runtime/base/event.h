@@ -17,7 +17,7 @@ struct event_report {
 	const char *advice;		  /* or NULL */
 	const char *level;		  /* "warning" for a job that has failed; or NULL */
 	int64_t started;		  /* of a job, in seconds since 1970; or 0 */
-	const char *group, *group_advice; /* of an incident, as for health_group(); or NULL */
+	const char *group, *group_advice; /* of an incident, as for problem_group(); or NULL */
 };
 #define EVENT(...) (&(const struct event_report){ __VA_ARGS__ })
 

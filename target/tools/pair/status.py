@@ -133,7 +133,7 @@ def document(cluster: Cluster) -> dict[str, typing.Any]:
 
 
 def problem_lines(problem: Problem, words: dict[str, typing.Any]) -> typing.Iterator[str]:
-    """In the layout of `holdfast status`. words: from target/runtime/base/problem_kinds.c, with SERVER for the subject."""
+    """In the layout of `holdfast status`. words: from target/admin/health/problem_kinds.c, with SERVER for the subject."""
     yield f"{problem.severity.upper()}: {words['title'].replace('SERVER', problem.subject)}. {words['effect']}"
     yield f"  detail: {problem.text}"
     yield f"  advice: {problem.advice or words['advice']}"

@@ -6,6 +6,8 @@
 #include <jansson.h>
 #include <stdio.h>
 
+/* A new reference to the "problems" of a status. Without them, it has daemon_down. */
+json_t *cli_problems_of(const json_t *status);
 /* All of a result's "problems". */
 void cli_show_problems(FILE *out, json_t *result);
 /* The result of `history`. */
@@ -14,7 +16,7 @@ void cli_show_events(FILE *out, json_t *result);
 void cli_show_health(FILE *out, json_t *status);
 /* The word that begins a problem's line: by its "level", or the "severity" of its source. */
 const char *cli_problem_label(const json_t *problem);
-/* One problem with its advice (base/problem_text.h), wrapped if the output is a terminal. */
+/* One problem with its advice (health/problem_text.h), wrapped if the output is a terminal. */
 void cli_show_warning(FILE *out, int indent, json_t *problem);
 
 #endif

@@ -6,7 +6,7 @@
  * Messages come from the daemon, from backup destinations and from stored records, also of other
  * versions, so hints are removed here and not where they are written. Advice keeps its meaning in
  * the forms "do this with HINT" and "do this (HINT)". The advice of a problem is not edited: its
- * "action" has none of its commands (base/problem_text.h). One thread.
+ * "action" has none of its commands (health/problem_text.h). One thread.
  */
 #ifndef TARGET_CLI_HINTS_H
 #define TARGET_CLI_HINTS_H

@@ -1,17 +1,68 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/runtime/base/problem_text.h"
+#include "target/admin/health/problem_text.h"
 
 #include <assert.h>
+#include <ctype.h>
+#include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "target/runtime/base/health.h"
 #include "target/runtime/base/json.h"
-#include "target/runtime/base/problem_kinds.h"
 #include "target/runtime/base/utf8.h"
 
 /* In bytes. A line of a mail has at most 998 (RFC 5322 2.1.1). */
 enum { MEMBER_MAX = 900, SUBJECT_MAX = 512, LABEL_MAX = 80 };
 enum { BODY_INDENT = 2, WRAP_INDENT = 4 };
+
+static void put_quoted(FILE *f, const char *word)
+{
+	bool plain = *word;
+
+	for (const char *c = word; *c; c++)
+		plain &= isalnum((unsigned char)*c) || strchr("_-.:/@", *c);
+	if (plain) {
+		(void)fputs(word, f);
+		return;
+	}
+	(void)fputc('\'', f);
+	for (const char *c = word; *c; c++)
+		(void)(*c == '\'' ? fputs("'\\''", f) : fputc(*c, f));
+	(void)fputc('\'', f);
+}
+
+json_t *problem_command_line(const char *template, const char *word)
+{
+	char *line = NULL;
+	size_t len;
+	FILE *f = template ? open_memstream(&line, &len) : NULL;
+	json_t *command;
+
+	if (!f)
+		return json_null();
+	for (const char *at; (at = strstr(template, "%s")); template = at + 2) {
+		(void)fprintf(f, "%.*s%s", (int)(at - template), template,
+			      *word == '-' ? "-- " : "");
+		put_quoted(f, word);
+	}
+	(void)fputs(template, f);
+	command = fclose(f) ? json_null() : json_text(line);
+	free(line);
+	return command;
+}
+
+json_t *problem_group(const char *name, const char *advice, const char *fmt, ...)
+{
+	char raw[MEMBER_MAX], line[MEMBER_MAX / 2], printable_name[MEMBER_MAX / 3];
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(raw, sizeof(raw), fmt, ap);
+	va_end(ap);
+	utf8_printable(raw, line, sizeof(line));
+	utf8_printable(name, printable_name, sizeof(printable_name));
+	return json_pack("{s:o, s:o, s:s?}", "text", json_text(line), "name",
+			 json_text(printable_name), "advice", advice);
+}
 
 static json_t *title_json(const char *template, const char *subject)
 {
@@ -24,22 +75,29 @@ static json_t *title_json(const char *template, const char *subject)
 	return json_sprintf("%.*s%s%s", (int)(at - template), template, name, at + 2);
 }
 
-json_t *problem_describe(json_t *o, const char *row, const char *subject, const char *argument)
+json_t *problem_describe(json_t *o, enum problem_kind kind, const char *subject,
+			 const char *argument)
 {
-	const struct problem_kind *k = problem_kind_find(row), *general;
+	const struct problem_row *row = &problem_rows[kind];
+	const struct problem_row *general = &problem_rows[problem_kind_general(kind)];
 
-	assert(k);
-	general = problem_kind_general(k);
+	assert(row->name);
 	argument = argument ?: subject;
-	json_object_set_new(o, "title", title_json(k->title, subject));
-	json_put_string(o, "effect", k->effect ?: general->effect);
-	json_put_string(o, "action", k->action);
-	json_put_string(o, "advice", k->action);
+	json_object_set_new(o, "title", title_json(row->title, subject));
+	json_put_string(o, "effect", row->effect ?: general->effect);
+	json_put_string(o, "action", row->action);
+	json_put_string(o, "advice", row->action);
 	json_object_set_new(o, "commands", json_array());
-	for (unsigned i = 0; i < PROBLEM_COMMANDS_MAX && k->commands[i].line; i++)
-		problem_add_command(o, k->commands[i].purpose,
-				    health_command(k->commands[i].line, argument));
-	json_object_set_new(o, "repair", health_command(k->repair, argument));
+	for (unsigned i = 0; i < PROBLEM_COMMANDS_MAX && row->commands[i].line; i++)
+		problem_add_command(o, row->commands[i].purpose,
+				    problem_command_line(row->commands[i].line, argument));
+	json_object_set_new(o, "repair", problem_command_line(row->repair, argument));
+	/* An error message about a LUN has only the advice. */
+	if (row->part == PART_TROUBLES && row->repair)
+		json_object_set_new(o, "advice",
+				    json_sprintf("%s The repair is '%s'.",
+						 json_get_text(o, "advice"),
+						 json_get_text(o, "repair")));
 	return o;
 }
 
