@@ -77,6 +77,11 @@ class Help(CommandTest):
         for command, (arguments, change) in (NO_DRY_RUN | COMMANDS).items():
             keys = self.keys(command)
             self.assertTrue(keys, command)
+            if command == "host script":  # its `lun` is a temporary LUN
+                self.text("backup", "open", "--force", "job", "disk", "a", "temporary")
+                self.check_key(f"{command} {arguments}", "lun", "temporary", dry_run=False)
+                del keys["lun"]
+                self.text("backup", "close", "--force", "temporary")
             for key, text in keys.items():
                 with self.subTest(command, key=key):
                     changes = self.check_key(f"{command} {arguments}", key, sample(key, text), command in COMMANDS)
