@@ -563,7 +563,7 @@ class BareServer(WithVersion):
         if os.getenv("HF_STORE"):
             run("tar", "-C", self.dir, "-cJf", STORED.resolve() / f"{os.environ['HF_STORE']}.backups.tar.xz", "backups",
                 "state/backups.json", next(self.dir.glob("state/*.lineage")).relative_to(self.dir))
-        for version in "0.3.1", "0.4.0", "0.4.1", "0.5.0", "0.6.0", "0.7.0", "0.8.0":
+        for version in "0.3.1", "0.4.0", "0.4.1", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0":
             archive = STORED / f"{version}.backups.tar.xz"
             self.lose_server(bare=True)
             shutil.rmtree(self.repository)
