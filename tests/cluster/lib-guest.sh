@@ -308,7 +308,6 @@ guide() {
 	case $1 in
 	hyper-v) names="s/--host hv1[^ ]* --host [^ ]*/$(printf -- "--host %s=$example:%s " a a b b c c)/" ;;
 	kvm-pacemaker) names=$small ;;
-	snapshot-restore) names=s/:recovery/:b/ ;;
 	two-servers) names="s/kvm1=[^ ]*/c=$example:c/; s/kvm2=[^ ]*/d=$example:d/" ;;
 	proxmox-libvirt | qemu-initiator | guest-reservations)
 		names="$small; s,/dev/sdb,/dev/lun2,; s,/etc/chap-secret,$HF_RUN/disks/chap-secret,

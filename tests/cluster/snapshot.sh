@@ -93,7 +93,7 @@ more_files 2
 backup_later=$(synced)
 
 say "b finds $snapshot_synced files in the clone"
-server "$(guide host-access recovery-host; guide host-access recovery-target; guide snapshot-restore clone)"
+server "$(guide host-access recovery-host | sed s,:recovery,:b,; guide host-access recovery-target; guide snapshot-restore clone)"
 server_says 'holdfast host script recovery' >"$HF_RUN/share/b.input"
 deliver b
 guest b "IQN=\$(iqn restore); . /hf/files.sh
