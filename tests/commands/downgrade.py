@@ -46,6 +46,19 @@ class Devices(Downgrade, outdated.OutdatedTest):
         self.text("host", "admit", "b")
         self.assert_passes()
 
+    def test_an_outdated_device_of_a_lun_that_is_offline_again(self):
+        self.mounted().drop()
+        self.roll_back()
+        self.text("lun", "offline", "--force", "disk")
+        self.assert_refuses("LUN disk is not served, .* outdated devices")
+        self.assert_passes(line=LINE)  # the restart needs the unchanged program
+        self.crash()
+        self.assert_refuses("LUN disk is not served, .* outdated devices")
+        self.text("lun", "online", "disk")
+        self.text("host", "admit", "a")
+        self.text("lun", "offline", "--force", "disk")
+        self.assert_passes()
+
     def test_a_restored_lun_that_is_offline(self):
         self.text("lun", "offline", "disk")
         self.assert_passes()

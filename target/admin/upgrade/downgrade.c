@@ -2,13 +2,17 @@
 #include "target/admin/upgrade/downgrade.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "backends/backend.h"
 #include "target/admin/status/outdated_hosts.h"
+#include "target/config/config_lookup.h"
 #include "target/runtime/loop/visit.h"
 #include "target/serve/lu/lu.h"
 #include "target/serve/manage/daemon_state.h"
 #include "target/serve/manage/open.h"
 #include "target/serve/snapshot/snapshot.h"
+#include "target/state/outdated_file.h"
 
 static bool check_hosts(const struct lu *lu, char *why, size_t size)
 {
@@ -37,6 +41,28 @@ static bool check_replaced_data(const struct lu *lu, char *why, size_t size)
 	return false;
 }
 
+/* A LUN that is not open has its list only in state_dir. That of gateways is left to its owner. */
+static bool check_stored_hosts(const struct lu *lu, char *why, size_t size)
+{
+	const struct config_lun *l = opening_lun(lu->opening);
+	const struct outdated_place place = { daemon_state.state_dir, lu_known(lu)->uuid,
+					      l->image ? config_backing_id(l) : 0 };
+	struct outdated_list list;
+	bool none = true;
+
+	if (lu->share || !backend_busy(lu->be) || outdated_list_load(&place, &list))
+		return true;
+	for (unsigned i = 0; i < list.n; i++)
+		none &= !list.v[i].all_paths;
+	free(list.v);
+	if (!none)
+		(void)snprintf(why, size,
+			       "LUN %s is not served, and the installed version would later let "
+			       "outdated devices write to it: bring it online first",
+			       lu->id.name);
+	return none;
+}
+
 static bool check_snapshots(const struct lu *lu, char *why, size_t size)
 {
 	struct snapshot_summary snapshots;
@@ -63,7 +89,7 @@ bool downgrade_check_luns(char *why, size_t size)
 		const struct lu *lu = now->lus[i];
 
 		good = check_hosts(lu, why, size) && check_replaced_data(lu, why, size) &&
-		       check_snapshots(lu, why, size);
+		       check_stored_hosts(lu, why, size) && check_snapshots(lu, why, size);
 	}
 	visit_end(&visit);
 	return good;

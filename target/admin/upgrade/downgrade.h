@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* False: `why` names the first such LUN and the remedy. Any thread but a reactor. No I/O. */
+/* False: `why` names the first such LUN and the remedy. May block. */
 bool downgrade_check_luns(char *why, size_t size);
 
 #endif
