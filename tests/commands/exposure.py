@@ -4,7 +4,8 @@ import json
 import shutil
 import subprocess
 
-from command import HANG_S, IQN, CommandTest, main, soon
+import deployment_fixture
+from command import HANG_S, IQN, TARGET, CommandTest, main, soon
 from init_fixture import DATA, InitTest
 
 HEADERS = {"VHDX": b"vhdxfile", "qcow2": b"QFI\xfb\0\0\0\3"}
@@ -46,6 +47,10 @@ class Secrets(InitTest):
         self.assertEqual(self.luns()["vms"]["state"], "ready")
         self.assertEqual(self.incidents_of_restart(), [("target_opened", DATA)])
 
+    def test_a_start_reports_a_target_once_for_all_names(self):
+        self.replace_acl(f'initiators: ["{IQN}:x", "{IQN}:y"]')
+        self.assertEqual(self.incidents_of_restart(), [("target_opened", DATA)])
+
     def test_a_start_does_not_report_a_forced_reload(self):
         self.replace_acl("")
         self.request(cmd="reload", force=True)
@@ -75,6 +80,19 @@ class Secrets(InitTest):
         self.text("lun", "add", "open", "more", "size=1M")
         self.text("target", "add", f"{IQN}:second")
         self.refused(1, "needs_force", "initiator", "allow", "data", f"{IQN}:x")
+
+
+class TwoServers(deployment_fixture.TwoServers):
+    AUTH = "    auth: {user: a, secret: twelve-bytes-or-more}\n"
+    incidents_of_restart = Secrets.incidents_of_restart
+
+    def configuration(self):
+        return super().configuration().replace("    luns:\n", self.AUTH + "    luns:\n")
+
+    def test_a_start_reports_that_it_opens_a_target(self):
+        self.config.write_text(self.config.read_text().replace(self.AUTH, ""))
+        self.starts += 1  # the same boot ID again
+        self.assertEqual(self.incidents_of_restart(), [("target_opened", TARGET)])
 
 
 class Images(CommandTest):

@@ -480,6 +480,13 @@ class Devices(LiveTest):
         self.assertEqual((self.states(), self.stored("disk").resolve()), (["ready"] * 3, pathlib.Path(bare)))
         self.assert_restored([2, 2, 2])
 
+    def test_the_device_of_a_removed_lun_is_not_freed(self):
+        bare = self.drives.paths[0]
+        self.recover(f"second={bare}")
+        self.text("backup", "remove", "job")
+        self.text("lun", "remove", "--force", "second")
+        self.is_refused("has the data of LUN second", f"disk={bare}", "disk=overwrite")
+
     def test_the_plan_says_that_data_dir_stays(self):
         places = [f"{name}={drive}" for name, drive in zip(("disk", "second", "quorum"), self.drives.paths)]
         self.assertNotIn("data_dir", str(self.plan(*places[1:])["notes"]))

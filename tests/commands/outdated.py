@@ -292,6 +292,14 @@ class ChangedNumbers(OutdatedTest):
         self.config.write_text(self.config.read_text().replace("lun: 0", "lun: X").replace("lun: 1", "lun: 0").replace("lun: X", "lun: 1"))
         self.crash()
 
+    def test_a_refused_write_to_either_disk_is_critical(self):
+        self.mounted()
+        self.swap_numbers()
+        for lun in 0, 1:
+            path = Path(self, A, RESCAN).sends([READ]).sends([READ], 1)
+            self.assertEqual((path.write(lun), self.problems()), (PROTECTED, {"a": "critical"}))
+            self.crash()
+
     def test_a_write_reaches_no_other_disk(self):
         self.mounted()
         self.swap_numbers()

@@ -127,6 +127,9 @@ ok "the monitor's warnings are problems" json '[.problems[] | .kind, .subject] =
 echo '{"valid_until_s": 2000000000, "warnings": [{"kind": "pair_new", "subject": "b", "text": "t", "advice": "a", "severity": "critical"}]}' > "$D/pair"
 hf --json status
 ok "so is a kind of a newer monitor" json '[.problems[] | .kind, .key, .advice] == ["pair_new", "CRITICAL/pair/b/pair_new", "a"]'
+echo '{"valid_until_s": 2000000000, "warnings": [{"kind": "pair_offline", "subject": "b", "text": "t", "repair": "r"}]}' > "$D/pair"
+hf --json status
+ok "the monitor's repair is offered" json '[.problems[].repair] == ["r"]'
 for text in '{"valid_until_s": 1, "warnings": []}' '{'; do
 	echo "$text" > "$D/pair"
 	hf status

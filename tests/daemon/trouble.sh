@@ -36,6 +36,7 @@ soon grep -qs there "$D/other"
 sed '/name: net,/d' "$D/a.yaml" > "$D/taken.yaml"
 ok "it starts without any portal" start "$D/taken.yaml"
 ok "that is critical" soon shows_now '^CRITICAL: taken does not listen: .*in use' portal list
+ok "also as a problem" asks '[.problems[] | select(.kind == "portal_down").level] == ["critical"]' status
 finish TERM
 ok "it starts" start "$D/a.yaml"
 ok "one of two portals is a warning" soon shows_now '^WARNING: taken does not listen' portal list

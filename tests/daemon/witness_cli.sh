@@ -160,6 +160,7 @@ ok "follow: it goes on" soon came_twice
 ok "follow: it told once that nobody was there" [ "$(grep -cE "$nobody" "$D/follow.err")" = 1 ]
 ok "the stop is told as one" soon asks '(.luns[0].entries | map(.kind) - ["warning"])[-4:] == ["login", "stopped", "started", "login"]' witness log
 ok "the path that is not back is missed" soon asks ".luns[0].warnings | any(.name == \"path_lost\" and .text == \"$IQN:n3 has lost a path\")" witness show
+ok "which is only the host's problem" asks 'all(.problems[]; .kind != "witness_path_lost")' status
 ok "so is the owner" explains "^  Now: the owner, $IQN:n1, has had no session for "
 
 # So many logins get no entry of their own at once; that of the last path is written when the disk changes its owner.
