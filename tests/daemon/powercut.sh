@@ -139,12 +139,12 @@ boot=$((boot + 1))
 ok "it starts after the host was booted again" up
 ok "nobody is told of another disk" $verdict sync 0 0
 
-# Another host writes all the time.
+# Another host writes all the time. Its block is not that of a, whose write it could overtake, which gives BUSY.
 steadily() {
 	python3 -uc 'import sys, time
 print("open", sys.argv[1], sys.argv[2], 1)
 while True:
-    print("write 0 0 512")
+    print("write_at 0 0 8 512")
     time.sleep(0.01)' "$IQN:t" "$IQN:c" | python3 tests/daemon/nexus.py "${ports[0]}" > /dev/null
 }
 steadily 2> /dev/null &	# until the power fails
