@@ -7,7 +7,7 @@
 kvm_start() {
 	local options=(-nodefaults -no-user-config -display none -no-reboot -L /hf/kvm/firmware
 		-accel tcg,thread=multi,tb-size=64 -cpu Nehalem -m $((192 * 1024 + 8))K -kernel /hf/kvm/vmlinuz -initrd /hf/kvm/initrd
-		-append 'console=ttyS0 loglevel=5 mitigations=off norandmaps panic=-1 HF_NAME=v'
+		-append 'console=ttyS0 loglevel=5 mitigations=off no_timer_check norandmaps panic=-1 HF_NAME=v'
 		-chardev file,id=console,path=/hf/v/console.log,append=on -serial chardev:console
 		-chardev pipe,id=qmp,path=/tmp/qmp -mon chardev=qmp,mode=control -device virtio-serial-pci
 		-chardev pipe,id=port,path=/tmp/port -device virtserialport,chardev=port,name=hf)

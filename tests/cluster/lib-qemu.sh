@@ -162,7 +162,7 @@ hf_qemu() {
 	setsid ip netns exec "$ns" qemu-system-x86_64 -name "$process" -nodefaults -no-user-config \
 		-accel "tcg,thread=$HF_QEMU_THREAD" -cpu Nehalem -m "$(hf_qemu_memory)" -display none -no-reboot \
 		-kernel "$HF_KERNEL/vmlinuz" -initrd "$HF_RUN/qemu/$g.initrd" \
-		-append "console=ttyS0 loglevel=5 mitigations=off norandmaps panic=-1 HF_NAME=$g $words" \
+		-append "console=ttyS0 loglevel=5 mitigations=off no_timer_check norandmaps panic=-1 HF_NAME=$g $words" \
 		-chardev "file,id=console,path=$HF_RUN/$g.console,append=on" -serial chardev:console \
 		-chardev "pipe,id=qmp,path=$base" -mon chardev=qmp,mode=control \
 		"$@" >>"$HF_RUN/$process.console" 2>&1 </dev/null &
