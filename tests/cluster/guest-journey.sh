@@ -62,10 +62,9 @@ registered_twice() {
 
 # map_of NAA: waits until multipath has both paths of that disk, and prints the name of the map.
 map_of() {
-	local name
 	soon paths_of "$1" 2
-	name=$(readlink -f "/dev/disk/by-id/dm-uuid-mpath-3$1")
-	cat "/sys/block/${name##*/}/dm/name"
+	# udev's link is gone for a moment when the map is reloaded.
+	dmsetup info -c --noheadings -o name -u "mpath-3$1"
 }
 
 # paths_of NAA N: whether N paths of that disk work.
