@@ -76,6 +76,8 @@ guest_boot b
 hf_wait scheduled || fail "the schedule has taken no snapshots"
 guests "a b" 'initiator_patient; initiator_start'
 deliver a
+# The mount must be idle under the rollback. By default, XFS writes to its log for another minute after the last change.
+guest a 'modprobe xfs; echo 720000 >/proc/sys/fs/xfs/xfssyncd_centisecs'
 guest a 'mkdir /xfs; mkfs.xfs -q $(lun_dev $IQN 0); mount $(lun_dev $IQN 0) /xfs; touch /hf/a/synced'
 guest_start a '. /hf/files.sh; files_write'
 
