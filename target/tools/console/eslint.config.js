@@ -4,7 +4,7 @@ import typescript from "typescript-eslint";
 
 export default [
 	...typescript.configs.strict,
-	hooks.configs["recommended-latest"],
+	hooks.configs.flat["recommended-latest"],
 	{
 		rules: {
 			eqeqeq: "error",

@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+// esbuild bundles the imported style sheets.
+declare module "*.css";
