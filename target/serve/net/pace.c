@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -121,7 +122,10 @@ static uint64_t pay(struct pace *p, const uint64_t cost[RATE_KINDS])
 /* The first task goes, or another one comes before it. */
 static void unpay(struct pace *p)
 {
-	rate_client_refund(&p->limits, first(p)->cost);
+	const struct task *t = first(p);
+
+	assert(t);
+	rate_client_refund(&p->limits, t->cost);
 }
 
 /* ---- whose limits they are ------------------------------------------------------------------ */
