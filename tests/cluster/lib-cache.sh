@@ -36,7 +36,7 @@ hf_tools_make() {
 }
 
 hf_tools_build() {
-	local tool flags=(-std=gnu11 -D_GNU_SOURCE -O2 -g -Wall -Wextra -Wno-unused-parameter)
+	local tool flags=(-std=gnu23 -D_GNU_SOURCE -O2 -g -Wall -Wextra -Wno-unused-parameter)
 	gcc "${flags[@]}" -c -o "$1.o" "$HF_DIR/stamp.c"
 	for tool in stamp-dev fenced pause clusdisk; do
 		gcc "${flags[@]}" -static -o "$1/$tool" "$HF_DIR/$tool.c" "$1.o" -lpthread

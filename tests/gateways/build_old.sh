@@ -18,8 +18,8 @@ git cat-file -e "$commit^{commit}" 2> /dev/null || exit 77
 rm -rf "$dir/source"
 mkdir "$dir/source"
 git archive "$commit" | tar -x -C "$dir/source"
-# The variables of a calling make (B, SAN, WERROR) are not meant for this build.
-old_make() { env -u MAKEFLAGS -u B -u SAN -u WERROR make -s -C "$dir/source" "$@"; }
+# The variables of a calling make (B, SAN) are not meant for this build. A newer compiler may warn of the old code.
+old_make() { env -u MAKEFLAGS -u B -u SAN make -s -C "$dir/source" WERROR=0 "$@"; }
 old_make -j "$(nproc)" build/holdfastd build/holdfast
 if [ -n "$deb" ]; then
 	DEB_BUILD_OPTIONS="nocheck noautodbgsym" old_make OBJ=build/obj deb

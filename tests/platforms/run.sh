@@ -10,7 +10,7 @@
 #	unstable		the set-up of a pair and of gateways, from $HF_BUILD, with the Pacemaker and Ceph of Debian unstable (root, downloads)
 #	arm64			the unit and wire tests of `make check`, cross-compiled, under qemu-user (root, downloads once)
 #	gcc-O0, clang		compile the programs and the tests
-#	oldest			builds and serves with GCC 11 and the oldest version of each library (root, micromamba, downloads once)
+#	oldest			builds and serves with the oldest version of each library (root, micromamba, downloads once)
 #	python39		the tools of a pair with the Python of RHEL 9, from $HF_BUILD (root, micromamba, downloads once)
 #	services		installing the tests' packages starts and enables no service (root, downloads)
 #	restricted		the jobs of `make check`, from $HF_BUILD: as nobody, without io_uring, on a disk that is 90 % full (root)
@@ -23,6 +23,8 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/platforms/roots.sh
 unset MAKEFLAGS MAKELEVEL B
 IQN=iqn.2026-11.com.example:cluster1
+# Debian's GCC is too old, so its roots use the compiler that docs/install.md advises.
+CLANG=clang-19
 # Jobs that show that a build works. Together they call each library.
 SERVING=(wire/data wire/data-epoll sg_persist daemon/{hosts,user,web} api/server doctor/healthy unit/{backend_read,ring,checksums})
 
@@ -62,14 +64,14 @@ serves() {
 debian() {
 	local builder=$tmp/builder server=$tmp/server
 	need_root
-	must "a root with git, make and a compiler" root_make "$builder" "$1" --include=git,make,gcc,libc6-dev
+	must "a root with git, make and a compiler" root_make "$builder" "$1" --include=git,make,$CLANG,libc6-dev
 	cp -a --reflink=auto "$builder" "$server"
 	must "the sources are copied" copy_sources "$builder"
-	must "make deb" root_run "$builder" 'DEB_BUILD_OPTIONS=noautodbgsym DEB_CFLAGS_STRIP=-g make WERROR=1 deb'
+	must "make deb" root_run "$builder" "DEB_BUILD_OPTIONS=noautodbgsym DEB_CFLAGS_STRIP=-g CC=$CLANG make WERROR=1 deb"
 	is "the release has every package of the tests" root_run "$builder" "apt-get --simulate install $(packages 'test|full|lint|san|ceph|kernels|rest')"
 	# With the object files of the package, so that nothing is compiled twice.
 	cp -a "$builder"/src/build/deb/holdfast-*/build/obj "$builder/src/build"
-	is "make run serves a disk" serves "$builder" 'make run' /src/run/data/csv.img
+	is "make run serves a disk" serves "$builder" "CC=$CLANG make run" /src/run/data/csv.img
 
 	# This root has none of the libraries, so the packages must depend on them.
 	mkdir "$server/src"
@@ -89,12 +91,12 @@ debian() {
 ceph18() {
 	local root=$tmp/root test tools=jq,procps,libcunit1-dev,libiscsi-bin,qemu-utils,qemu-block-extra,python3-jsonschema,python3-yaml
 	need_root
-	must "a root with Ceph" root_make "$root" trixie --include="$(packages 'build|ceph' | tr ' ' ,),$tools"
+	must "a root with Ceph" root_make "$root" trixie --include="$(packages 'build|ceph' | tr ' ' ,),$tools,$CLANG"
 	must "the sources are copied" copy_sources "$root"
 	must "it is Ceph 18" root_run "$root" 'ceph-osd --version | grep "version 18\."'
-	must "make" root_run "$root" "make -j$(nproc) WERROR=1 CFLAGS=-O0 all rbd-tests bench-tools"
+	must "make" root_run "$root" "make -j$(nproc) WERROR=1 CC=$CLANG CFLAGS=-O0 all rbd-tests bench-tools"
 	for test in 'rbd/run.sh build' 'gateways/setup.sh build' 'gateways/soak.sh build Gateways'; do
-		is "$test" root_run "$root" "unshare --net sh -c 'ip link set lo up; tests/$test'"
+		is "$test" root_run "$root" "CC=$CLANG unshare --net sh -c 'ip link set lo up; tests/$test'"
 	done
 }
 
@@ -141,17 +143,17 @@ emulate() {
 	done
 }
 arm64() {
-	local root=$tmp/root libraries jobs programs cpu
+	local root=$tmp/root cc="$CLANG --target=aarch64-linux-gnu" libraries jobs programs cpu
 	need_root
 	libraries=$(packages 'build|test' | tr ' ' '\n' | sed -n 's/-dev$/&:arm64/p' | paste -sd,)
 	jobs=$(tests/check.py --shard quick --list unit wire | awk '{ print $2 }' | xargs)
 	# shellcheck disable=SC2086 # one word for each job
 	read -ra programs <<< "$(echo build/holdfast{,d,-api,-doctor,-tcmu}) $(tests/check.py --programs $jobs)"
 	must "a root with a cross compiler" root_make "$root" bookworm --architectures="$(dpkg --print-architecture),arm64" \
-		--include="make,pkgconf:arm64,gcc-aarch64-linux-gnu,$libraries,qemu-user,python3,iproute2,procps,jq,curl,e2fsprogs,xfsprogs"
+		--include="make,pkgconf:arm64,$CLANG,gcc-aarch64-linux-gnu,$libraries,qemu-user,python3,iproute2,procps,jq,curl,e2fsprogs,xfsprogs"
 	must "the sources are copied" copy_sources "$root"
-	must "make" root_run "$root" "aarch64-linux-gnu-gcc -c tests/platforms/emulated_exec.c
-		make -j$(nproc) WERROR=1 CFLAGS=-O2 CC=aarch64-linux-gnu-gcc AR=aarch64-linux-gnu-ar \
+	must "make" root_run "$root" "$cc -c tests/platforms/emulated_exec.c
+		make -j$(nproc) WERROR=1 CFLAGS=-O2 CC='$cc' AR=aarch64-linux-gnu-ar \
 		LDFLAGS='emulated_exec.o -Wl,--wrap=fexecve,--wrap=posix_spawnp' \
 		PKG_CONFIG=aarch64-linux-gnu-pkg-config ${programs[*]}"
 	must "the programs are wrapped" emulate "${programs[@]/#/$root/src/}"
@@ -195,7 +197,6 @@ oldest() {
 	path=$sysroot/lib64:$old/$lib:$old/${lib#usr/}:/$lib
 	need_root
 	[ "$(uname -m) $(host_suite)" = 'x86_64 bookworm' ] || { skip "all of it: needs Debian 12 on x86-64"; end; }
-	must "GCC 11" .ci/deps oldest
 	conda_install "$prefix" sysroot_linux-64=2.34
 	must "the libraries of Debian 11" root_make "$old" bullseye --variant=extract \
 		--include="$(packages build | tr ' ' '\n' | grep -e -dev | grep -v libssl | paste -sd,)"
@@ -208,7 +209,7 @@ oldest() {
 	chmod 755 "$tmp"
 	cp -a --reflink=auto "$prefix/x86_64-conda-linux-gnu/sysroot" "$sysroot"
 	# shellcheck disable=SC2046 # one word for each program
-	must "make" make_quietly CC=gcc-11 CFLAGS="-O0 --sysroot=$sysroot $(printf -- '-idirafter %s ' {"$old",}/usr/include{,/x86_64-linux-gnu})" \
+	must "make" make_quietly CFLAGS="-O0 --sysroot=$sysroot $(printf -- '-idirafter %s ' {"$old",}/usr/include{,/x86_64-linux-gnu})" \
 		LDFLAGS="-B$sysroot/usr/lib64 -L$sysroot/usr/lib64 -L$old/$lib -L/$lib -Wl,-rpath-link,$path,--disable-new-dtags,-rpath,$path \
 			-Wl,--dynamic-linker=$sysroot/lib64/ld-linux-x86-64.so.2" \
 		all tools "$tmp/build/tests/mock/holdfastd" $(tests/check.py --build "$tmp/build" --programs "${SERVING[@]}")
@@ -285,11 +286,11 @@ services() {
 check13() {
 	local root=$tmp/root
 	need_root
-	must "a root with git, make and a compiler" root_make "$root" trixie --include=git,make,gcc,libc6-dev
+	must "a root with git, make and a compiler" root_make "$root" trixie --include=git,make,$CLANG,libc6-dev
 	must "the sources are copied" copy_sources "$root"
 	must "make test-deps" root_run "$root" 'make test-deps; chown -R nobody .'
 	is "all jobs pass, and none skips a test" offline "$root" \
-		'setpriv --reuid nobody --regid nogroup --clear-groups env PATH=/usr/bin CI=true make check'
+		"setpriv --reuid nobody --regid nogroup --clear-groups env PATH=/usr/bin CC=$CLANG CI=true make check"
 }
 
 # restricted_run DIR: for a mount namespace.
@@ -317,7 +318,7 @@ no_apt() {
 	local tool name module version
 	mkdir "$tmp/bin"
 	for tool in dirname gcc pkg-config sed tr; do
-		ln -s "$(PATH=/usr/bin:/bin command -v $tool)" "$tmp/bin"
+		ln -s "$(PATH=/usr/local/bin:/usr/bin:/bin command -v $tool)" "$tmp/bin"
 	done
 	is "it goes on if the libraries are there" env PATH="$tmp/bin" .ci/deps build
 	# Hides the system's headers.
@@ -342,6 +343,12 @@ no_apt() {
 		pretend_version "$module" "$version"
 	done < <(libraries)
 	is "the oldest versions are accepted" .ci/libraries
+	printf '#undef __GNUC__\n#define __GNUC__ 15\n' > "$tmp/include/features.h"
+	is "make refuses an old GCC" refused "GCC 15 is too old (expected 16 or later). On Debian, install $CLANG and set CC=$CLANG." \
+		make B="$tmp/build" CFLAGS="-I$tmp/include"
+	echo '#define __clang_major__ 18' > "$tmp/include/features.h"
+	is "make refuses an old Clang" refused "Clang 18 is too old (expected 19 or later). On Debian, install $CLANG and set CC=$CLANG." \
+		make B="$tmp/build" CFLAGS="-I$tmp/include"
 	echo '#define __GLIBC_MINOR__ 33' > "$tmp/include/features.h"
 	is "make refuses an old glibc" refused 'glibc 2.33 is too old (expected 2.34 or later)' make B="$tmp/build" CFLAGS="-I$tmp/include"
 	pretend_version libcrypto 1.1.1w
@@ -362,7 +369,7 @@ ceph18) ceph18 ;;
 unstable) unstable ;;
 arm64) arm64 ;;
 gcc-O0) compile CC=gcc CFLAGS=-O0 ;;
-clang) compile CC=clang-19 CFLAGS=-O0 ;;
+clang) compile CC=$CLANG CFLAGS=-O0 ;;
 oldest) oldest ;;
 python39) python39 ;;
 services) services ;;

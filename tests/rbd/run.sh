@@ -35,7 +35,7 @@ ok "a cluster" ceph_up "$C" "${ports[4]}" || result
 rbd() { command rbd -c "$ceph_conf" "$@" > "$out" 2> "$err"; rc=$?; return $rc; }
 
 # ---- the store by itself ---------------------------------------------------------------------------
-ok "prototypes are those of Ceph's headers" gcc -std=gnu11 -I. -Wall -Werror -fsyntax-only tests/rbd/headers.c
+ok "prototypes are those of Ceph's headers" "${CC:-gcc}" -std=gnu23 -I. -Wall -Werror -fsyntax-only tests/rbd/headers.c
 ok "an image without a lock" rbd create --size 8M --image-feature layering rbd/plain
 ok "another image" rbd create --size 8M rbd/cached
 ok "with a cache" rbd config image set rbd/cached rbd_cache true
@@ -150,7 +150,7 @@ ok "without a manager, a pool has its LUNs but no space" json '.result | .total 
 
 # What was acknowledged survives a daemon that is killed, and the next one need not wait for Ceph to notice.
 ok "the image is served" soon state_is account ready
-ok "a program that keeps account" gcc -O1 -o "$D/stamp" tests/cluster/stamp-iscsi.c tests/cluster/stamp.c -liscsi
+ok "a program that keeps account" "${CC:-gcc}" -std=gnu23 -O1 -o "$D/stamp" tests/cluster/stamp-iscsi.c tests/cluster/stamp.c -liscsi
 url=iscsi://127.0.0.1:$port/$IQN:ceph/3
 "$D/stamp" run "$url" "$D/ledger" fua,flush 8 3600 > "$D/stamp.out" 2>&1 &
 storm=$!

@@ -8,7 +8,7 @@ set -u
 L=${1:-build-tsan}
 passed=0 failed=0
 # shellcheck disable=SC2046
-${CC:-gcc} -std=gnu11 -D_GNU_SOURCE -I. -g -O1 -fsanitize=thread $(pkg-config --cflags liburing liburcu-qsbr) \
+${CC:-gcc} -std=gnu23 -D_GNU_SOURCE -I. -g -O1 -fsanitize=thread $(pkg-config --cflags liburing liburcu-qsbr) \
 	tests/tsan/planted_race.c "$L/libshell.a" "$L/libpure.a" $(pkg-config --libs liburing liburcu-qsbr libisal libcrypto yaml-0.1) \
 	-laio -lpthread -o "$L/planted_race" || { echo "0 passed, 1 failed, 0 skipped"; exit 1; }
 
