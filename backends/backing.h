@@ -3,7 +3,6 @@
 #ifndef BACKENDS_BACKING_H
 #define BACKENDS_BACKING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { BACKING_MAX = 16 }; /* backing files under one image */

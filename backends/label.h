@@ -19,7 +19,6 @@
 #ifndef BACKENDS_LABEL_H
 #define BACKENDS_LABEL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define LABEL_MARGIN	 (UINT64_C(16) << 20)

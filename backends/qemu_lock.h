@@ -9,8 +9,6 @@
 #ifndef BACKENDS_QEMU_LOCK_H
 #define BACKENDS_QEMU_LOCK_H
 
-#include <stdbool.h>
-
 /* Whether another process writes or, with `writes`, forbids writing. Takes no lock. */
 bool qemu_lock_conflicts(int fd, bool writes);
 /*

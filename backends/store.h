@@ -9,7 +9,6 @@
 #ifndef BACKENDS_STORE_H
 #define BACKENDS_STORE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <unistd.h>

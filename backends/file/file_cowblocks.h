@@ -12,7 +12,6 @@
 #ifndef BACKENDS_FILE_COWBLOCKS_H
 #define BACKENDS_FILE_COWBLOCKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/statvfs.h>
 #include <sys/types.h>

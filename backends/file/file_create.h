@@ -7,7 +7,6 @@
 #ifndef BACKENDS_FILE_CREATE_H
 #define BACKENDS_FILE_CREATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

@@ -9,7 +9,6 @@
 #ifndef BACKENDS_FILE_DELETE_H
 #define BACKENDS_FILE_DELETE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { FILE_ID_MAX = 40 }; /* bytes, with the NUL */

@@ -6,7 +6,6 @@
 #ifndef BACKENDS_FILE_RECLAIM_H
 #define BACKENDS_FILE_RECLAIM_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 enum {

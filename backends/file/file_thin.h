@@ -13,7 +13,6 @@
 #ifndef BACKENDS_FILE_THIN_H
 #define BACKENDS_FILE_THIN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct store;

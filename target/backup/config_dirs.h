@@ -4,7 +4,6 @@
 #define TARGET_BACKUP_CONFIG_DIRS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct config_dir_result {
 	int err;     /* 0 or -errno. -ESTALE: a successor of this server has its copy there */

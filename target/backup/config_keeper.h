@@ -13,7 +13,6 @@
 
 #include <jansson.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 
 /* Main thread, once each. The stop waits up to a second for the last changes to be written. */
 void config_keeper_start(void);

@@ -4,7 +4,6 @@
 #define TARGET_BACKUP_CONFIG_SEND_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "target/backup/config_keeper.h"
 

@@ -15,7 +15,6 @@
 #define TARGET_CONFIG_ADMISSION_RECORD_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define ADMISSION_FILE "admission"
 

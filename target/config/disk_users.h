@@ -7,7 +7,6 @@
 #ifndef TARGET_CONFIG_DISK_USERS_H
 #define TARGET_CONFIG_DISK_USERS_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 #include <sys/types.h>
 

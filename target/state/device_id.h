@@ -33,7 +33,6 @@
 #ifndef TARGET_STATE_DEVICE_ID_H
 #define TARGET_STATE_DEVICE_ID_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -29,7 +29,7 @@ enum {
 	RESERVE_PERCENT = 2, /* of the file system stays free for the other disks, and state_dir */
 };
 #define RESERVE_MAX (UINT64_C(16) << 30)
-_Static_assert(BUCKETS >= 2 * OVERLAY_SLOTS, "a search ends at an empty bucket");
+static_assert(BUCKETS >= 2 * OVERLAY_SLOTS, "a search ends at an empty bucket");
 
 struct overlay {
 	char path[PATH_MAX], header[HEADER_BYTES];

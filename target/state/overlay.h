@@ -14,7 +14,6 @@
 #ifndef TARGET_STATE_OVERLAY_H
 #define TARGET_STATE_OVERLAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,7 +19,6 @@
 #ifndef TARGET_STATE_WRITERS_H
 #define TARGET_STATE_WRITERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -48,14 +48,14 @@ static const struct timespec never = { .tv_sec = INT64_C(1) << 33 };
 
 int pthread_mutex_timedlock(pthread_mutex_t *mutex, const struct timespec *until)
 {
-	__typeof__(&pthread_mutex_timedlock) real = dlsym(RTLD_NEXT, "pthread_mutex_timedlock");
+	typeof(&pthread_mutex_timedlock) real = dlsym(RTLD_NEXT, "pthread_mutex_timedlock");
 
 	return real(mutex, &never);
 }
 
 int pthread_timedjoin_np(pthread_t thread, void **result, const struct timespec *until)
 {
-	__typeof__(&pthread_timedjoin_np) real = dlsym(RTLD_NEXT, "pthread_timedjoin_np");
+	typeof(&pthread_timedjoin_np) real = dlsym(RTLD_NEXT, "pthread_timedjoin_np");
 
 	return real(thread, result, &never);
 }

@@ -8,7 +8,6 @@
 #ifndef TESTS_SIM_FS_H
 #define TESTS_SIM_FS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

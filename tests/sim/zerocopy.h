@@ -6,7 +6,6 @@
 #ifndef TESTS_SIM_ZEROCOPY_H
 #define TESTS_SIM_ZEROCOPY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

@@ -7,7 +7,6 @@
 #ifndef TESTS_TOOLS_ODX_H
 #define TESTS_TOOLS_ODX_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "scsi/wire.h"

@@ -26,7 +26,6 @@
 #include <iscsi/scsi-lowlevel.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -311,7 +310,7 @@ static struct iscsi_context *host_login(unsigned host, char **urls)
 /* Starts the log, or restores the content of the LUNs from it. */
 static void log_resume(const char *path)
 {
-	__typeof__(geometry) found = geometry;
+	typeof(geometry) found = geometry;
 	unsigned in_flight = 0;
 	struct event ev;
 	FILE *f;

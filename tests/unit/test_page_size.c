@@ -31,13 +31,13 @@ long __real_sysconf(int name);
 long __real_syscall(long number, ...);
 void *__real_mmap(void *at, size_t len, int prot, int flags, int fd, off_t off);
 int __real_madvise(void *at, size_t len, int advice);
-__typeof__(sysconf) __wrap_sysconf;
-__typeof__(syscall) __wrap_syscall;
-__typeof__(mmap) __wrap_mmap;
-__typeof__(madvise) __wrap_madvise;
-__typeof__(mincore) __wrap_mincore;
-__typeof__(posix_fadvise) __wrap_posix_fadvise;
-__typeof__(preadv2) __wrap_preadv2;
+typeof(sysconf) __wrap_sysconf;
+typeof(syscall) __wrap_syscall;
+typeof(mmap) __wrap_mmap;
+typeof(madvise) __wrap_madvise;
+typeof(mincore) __wrap_mincore;
+typeof(posix_fadvise) __wrap_posix_fadvise;
+typeof(preadv2) __wrap_preadv2;
 
 static uint64_t pages_for(uint64_t bytes)
 {

@@ -8,7 +8,6 @@
 #define TARGET_HEALTH_NOTIFY_SEND_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 struct config;
 struct error;

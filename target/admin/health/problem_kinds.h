@@ -10,8 +10,6 @@
 #ifndef TARGET_HEALTH_PROBLEM_KINDS_H
 #define TARGET_HEALTH_PROBLEM_KINDS_H
 
-#include <stdbool.h>
-
 /* In the order of the manual. The values are neither stored nor sent. */
 enum problem_kind {
 	PROBLEM_NONE, /* its row is all zeros */

@@ -11,7 +11,6 @@
 #define TARGET_HEALTH_PROBLEM_LIST_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "target/admin/health/problem_kinds.h"

@@ -15,7 +15,6 @@
 #define TARGET_HEALTH_PROBLEMS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct problem_list;

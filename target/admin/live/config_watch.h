@@ -14,7 +14,6 @@
 #define TARGET_LIVE_CONFIG_WATCH_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct config;

@@ -8,7 +8,6 @@
 #define TARGET_LIVE_FOLLOW_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Main thread, when sessions have been resumed. Before that follow_begin() does nothing. */

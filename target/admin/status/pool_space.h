@@ -3,7 +3,6 @@
 #ifndef TARGET_STATUS_POOL_SPACE_H
 #define TARGET_STATUS_POOL_SPACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,8 +3,6 @@
 #ifndef TARGET_UPGRADE_BLOCKED_H
 #define TARGET_UPGRADE_BLOCKED_H
 
-#include <stdbool.h>
-
 /*
  * Closes a copy of each descriptor, one at a time, and so blocks while close(2) does in some file
  * system (FUSE, NFS). A child would block there with its copies of all others, and keep their locks

@@ -3,7 +3,6 @@
 #ifndef TARGET_UPGRADE_DOWNGRADE_H
 #define TARGET_UPGRADE_DOWNGRADE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* False: `why` names the first such LUN and the remedy. May block. */

@@ -7,7 +7,6 @@
 #ifndef TARGET_UPGRADE_IMAGES_H
 #define TARGET_UPGRADE_IMAGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

@@ -7,7 +7,6 @@
 #ifndef TARGET_UPGRADE_JOBS_H
 #define TARGET_UPGRADE_JOBS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct config;

@@ -17,7 +17,6 @@
 #define TARGET_UPGRADE_UPGRADE_H
 
 #include <signal.h>
-#include <stdbool.h>
 
 /* Wakes the main thread for upgrade_settle(). All threads must block it. */
 #define UPGRADE_SIGNAL SIGUSR2

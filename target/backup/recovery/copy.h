@@ -52,7 +52,6 @@
 #define TARGET_RECOVERY_COPY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define RECOVERY_COPY_PREFIX ".holdfast-config"
 #define RECOVERY_COPY_OWN    RECOVERY_COPY_PREFIX ".json" /* in state_dir */

@@ -4,7 +4,6 @@
 #define TARGET_RECOVERY_REDACT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /*
  * Returns a new, sealed copy without the SSH keys, and without all other secrets unless

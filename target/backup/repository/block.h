@@ -3,7 +3,6 @@
 #ifndef TARGET_REPOSITORY_BLOCK_H
 #define TARGET_REPOSITORY_BLOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <xxhash.h>

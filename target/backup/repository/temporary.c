@@ -29,7 +29,7 @@ enum {
 	ASK_CHECKING_MS = 100,
 	TICK_S = 1,
 };
-_Static_assert((int)OVERLAY_BLOCK == (int)BLOCK_BYTES, "a slot has one block of the version");
+static_assert((int)OVERLAY_BLOCK == (int)BLOCK_BYTES, "a slot has one block of the version");
 
 struct temporary {
 	struct backend *be;

@@ -21,7 +21,6 @@
 #ifndef TARGET_STREAM_STREAM_H
 #define TARGET_STREAM_STREAM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #define TARGET_BASE_COMMAND_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "target/runtime/base/error.h"

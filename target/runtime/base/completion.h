@@ -4,7 +4,6 @@
 #define TARGET_BASE_COMPLETION_H
 
 #include <semaphore.h>
-#include <stdbool.h>
 
 /* All members are private. It holds no resources, so there is nothing to destroy. */
 struct completion {

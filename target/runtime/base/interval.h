@@ -3,7 +3,6 @@
 #ifndef TARGET_BASE_INTERVAL_H
 #define TARGET_BASE_INTERVAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { FIRST_SUNDAY = 3 * 86400 }; /* of 1970 */

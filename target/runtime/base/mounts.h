@@ -4,7 +4,6 @@
 #define TARGET_BASE_MOUNTS_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum mount_verdict {

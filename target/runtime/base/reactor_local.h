@@ -18,6 +18,6 @@
 /* Bytes from this thread's variables to those that it uses. 0, except in a spare thread. */
 extern __thread uintptr_t reactor_local_offset __attribute__((tls_model("local-exec")));
 
-#define REACTOR_LOCAL(var) (*(__typeof__(var) *)((uintptr_t)&(var) + reactor_local_offset))
+#define REACTOR_LOCAL(var) (*(typeof(var) *)((uintptr_t)&(var) + reactor_local_offset))
 
 #endif

@@ -17,7 +17,6 @@
 #ifndef TARGET_BASE_RECORD_H
 #define TARGET_BASE_RECORD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #define TARGET_BASE_SPAWN_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 enum { SPAWN_NULL = -1, SPAWN_INHERIT = -2 }; /* in `fds`: /dev/null, or ours of that number */

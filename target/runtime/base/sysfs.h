@@ -4,7 +4,6 @@
 #define TARGET_BASE_SYSFS_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/sysmacros.h>

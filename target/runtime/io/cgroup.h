@@ -3,7 +3,6 @@
 #ifndef TARGET_IO_CGROUP_H
 #define TARGET_IO_CGROUP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct cgroup {

@@ -9,8 +9,6 @@
 #ifndef TARGET_IO_DRBD_FLUSH_H
 #define TARGET_IO_DRBD_FLUSH_H
 
-#include <stdbool.h>
-
 enum { DRBD_MAJOR = 147 };
 
 /* Whether fd is in a file system that is directly on a DRBD device. */

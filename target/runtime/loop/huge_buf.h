@@ -11,7 +11,6 @@
 #ifndef TARGET_LOOP_HUGE_BUF_H
 #define TARGET_LOOP_HUGE_BUF_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

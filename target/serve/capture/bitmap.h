@@ -6,7 +6,6 @@
 #ifndef TARGET_CAPTURE_BITMAP_H
 #define TARGET_CAPTURE_BITMAP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { BITMAP_WORD_BITS = 64 };

@@ -20,7 +20,6 @@
 #ifndef TARGET_CAPTURE_CAPTURE_H
 #define TARGET_CAPTURE_CAPTURE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

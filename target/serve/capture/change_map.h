@@ -10,7 +10,6 @@
 #ifndef TARGET_CAPTURE_CHANGE_MAP_H
 #define TARGET_CAPTURE_CHANGE_MAP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

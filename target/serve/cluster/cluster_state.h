@@ -8,7 +8,6 @@
 #define TARGET_CLUSTER_CLUSTER_STATE_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "target/serve/cluster/cluster.h"

@@ -17,8 +17,6 @@
 #ifndef TARGET_CLUSTER_HOST_REPORTS_H
 #define TARGET_CLUSTER_HOST_REPORTS_H
 
-#include <stdbool.h>
-
 /*
  * Exchanges reports until the gateway stops, and calls `polled` after each check for changes.
  * interrupted: the exchange has stood still, so the others' reports may be outdated.

@@ -2,7 +2,6 @@
 #include "target/serve/cluster/host_watches.h"
 
 #include <search.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>

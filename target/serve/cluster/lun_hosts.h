@@ -7,8 +7,6 @@
 #ifndef TARGET_CLUSTER_LUN_HOSTS_H
 #define TARGET_CLUSTER_LUN_HOSTS_H
 
-#include <stdbool.h>
-
 /*
  * Recomputes share.hosts and share.permitted if sessions, LUNs or reservations have changed. The
  * latter is 0 unless a host will be stranded. For host_reports_run().

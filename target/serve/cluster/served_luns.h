@@ -17,7 +17,6 @@
 #define TARGET_CLUSTER_SERVED_LUNS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct config;

@@ -11,8 +11,6 @@
 #ifndef TARGET_CLUSTER_TAKEOVER_CHECK_H
 #define TARGET_CLUSTER_TAKEOVER_CHECK_H
 
-#include <stdbool.h>
-
 struct config;
 
 /*

@@ -10,7 +10,6 @@
 #ifndef TARGET_LU_IO_ERRORS_H
 #define TARGET_LU_IO_ERRORS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -25,8 +25,6 @@
 #ifndef TARGET_LU_QUIESCE_H
 #define TARGET_LU_QUIESCE_H
 
-#include <stdbool.h>
-
 struct lu;
 struct quiesce;
 

@@ -32,13 +32,13 @@ enum { SLOT_BYTES = 64, SLOTS_MAX = 1 << 16 };
 enum { EXIT_ROUNDING_MS = 1100 };
 
 struct slot {
-	_Alignas(SLOT_BYTES) struct sync_notes notes; /* a cache line for each LU */
+	alignas(SLOT_BYTES) struct sync_notes notes; /* a cache line for each LU */
 	uint8_t uuid[16];
 	bool used;
 	bool left;     /* by an earlier program */
 	bool in_doubt; /* with `left`: a sync was late, or has failed */
 };
-_Static_assert(sizeof(struct slot) == SLOT_BYTES, "the next program reads the file");
+static_assert(sizeof(struct slot) == SLOT_BYTES, "the next program reads the file");
 
 static struct {
 	pthread_mutex_t lock;

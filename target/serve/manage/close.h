@@ -13,8 +13,6 @@
 #ifndef TARGET_MANAGE_CLOSE_H
 #define TARGET_MANAGE_CLOSE_H
 
-#include <stdbool.h>
-
 #include "scsi/lu.h"
 
 struct config_lun;

@@ -6,7 +6,6 @@
 #ifndef TARGET_MANAGE_RETURNED_H
 #define TARGET_MANAGE_RETURNED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct lu;

@@ -24,7 +24,6 @@
 #ifndef TARGET_NET_DEVICE_SCAN_H
 #define TARGET_NET_DEVICE_SCAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "scsi/limits.h"

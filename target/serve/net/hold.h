@@ -13,7 +13,6 @@
 #ifndef TARGET_NET_HOLD_H
 #define TARGET_NET_HOLD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

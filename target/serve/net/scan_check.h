@@ -11,7 +11,6 @@
 #ifndef TARGET_NET_SCAN_CHECK_H
 #define TARGET_NET_SCAN_CHECK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct session;

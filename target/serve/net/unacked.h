@@ -12,7 +12,6 @@
 #ifndef TARGET_NET_UNACKED_H
 #define TARGET_NET_UNACKED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct lu_cmd;

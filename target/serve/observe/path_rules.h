@@ -19,7 +19,6 @@
 #ifndef TARGET_OBSERVE_PATH_RULES_H
 #define TARGET_OBSERVE_PATH_RULES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -10,7 +10,6 @@
 #ifndef TARGET_OBSERVE_PATHS_H
 #define TARGET_OBSERVE_PATHS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "scsi/nexus.h"

@@ -3,7 +3,6 @@
 #ifndef TARGET_ORDER_SPAN_H
 #define TARGET_ORDER_SPAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct span {

@@ -21,7 +21,6 @@
 #ifndef TARGET_PROXY_RELAY_WIRE_H
 #define TARGET_PROXY_RELAY_WIRE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef TARGET_QOS_DRIVE_REQUEST_H
 #define TARGET_QOS_DRIVE_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct drive_request {

@@ -16,7 +16,6 @@
 #ifndef TARGET_QOS_DRIVE_WINDOW_H
 #define TARGET_QOS_DRIVE_WINDOW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

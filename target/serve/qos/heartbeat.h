@@ -12,7 +12,6 @@
 #ifndef TARGET_QOS_HEARTBEAT_H
 #define TARGET_QOS_HEARTBEAT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -7,7 +7,6 @@
 #ifndef TARGET_SNAPSHOT_HANDOVER_H
 #define TARGET_SNAPSHOT_HANDOVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct record_in;

@@ -37,7 +37,7 @@ enum {
 	AT_CRC = 1120,
 	HEAD_LEN = 1124
 };
-_Static_assert(AT_CRC - AT_TEXT == SNAPSHOT_PATH_MAX, "the text has a fixed size");
+static_assert(AT_CRC - AT_TEXT == SNAPSHOT_PATH_MAX, "the text has a fixed size");
 
 static const char magic[8] = { 'H', 'F', 'S', 'N', 'A', 'P', 'S', 'H' };
 

@@ -19,7 +19,6 @@
 #define TARGET_SNAPSHOT_SNAPSHOT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef TARGET_API_CHANNEL_H
 #define TARGET_API_CHANNEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

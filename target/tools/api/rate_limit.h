@@ -6,7 +6,6 @@
 #ifndef TARGET_API_RATE_LIMIT_H
 #define TARGET_API_RATE_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { API_RATE_SLOTS = 4093, API_RATE_BURST_S = 5 }; /* an unused budget accumulates for so long */

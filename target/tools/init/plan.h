@@ -7,7 +7,6 @@
 #define TARGET_INIT_PLAN_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "target/tools/init/drive.h"

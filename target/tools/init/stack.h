@@ -3,7 +3,6 @@
 #ifndef TARGET_INIT_STACK_H
 #define TARGET_INIT_STACK_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Whether the first line of one of the device's files matches. Both arguments are patterns. */

@@ -15,7 +15,6 @@
 #ifndef TARGET_RECOVER_RESCUE_H
 #define TARGET_RECOVER_RESCUE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 #include <sys/types.h>

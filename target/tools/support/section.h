@@ -6,7 +6,6 @@
 #ifndef TARGET_SUPPORT_SECTION_H
 #define TARGET_SUPPORT_SECTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -8,7 +8,6 @@
 #define TARGET_TXN_ATOMIC_FILE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/stat.h>
 

@@ -377,7 +377,7 @@ void txn_secret_generate(char secret[TXN_SECRET_LEN + 1])
 	/* A shell needs no quotes for these. Initiators may read "0x..." as hexadecimal: no '0'. */
 	static const char letters[] =
 		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz123456789_.+";
-	_Static_assert(sizeof(letters) == 64 + 1, "6 bits for each letter");
+	static_assert(sizeof(letters) == 64 + 1, "6 bits for each letter");
 
 	if (TEMP_FAILURE_RETRY(getrandom(secret, TXN_SECRET_LEN, 0)) != TXN_SECRET_LEN)
 		abort();

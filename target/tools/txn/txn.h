@@ -30,7 +30,6 @@
 #define TARGET_TXN_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "target/tools/edit/edit.h"

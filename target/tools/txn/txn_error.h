@@ -4,7 +4,6 @@
 #define TARGET_TXN_ERROR_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 enum txn_error_kind {
 	TXN_OK,

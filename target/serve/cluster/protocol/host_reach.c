@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/serve/cluster/protocol/host_reach.h"
 
-#include <stdbool.h>
-
 enum {
 	PINGS_PER_NOP_INTERVAL = 15, /* each second by default */
 	/*

@@ -9,7 +9,6 @@
 #ifndef TARGET_CLUSTER_PROTOCOL_MOVE_RIGHTS_H
 #define TARGET_CLUSTER_PROTOCOL_MOVE_RIGHTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* What the reservation lets one host write through. */

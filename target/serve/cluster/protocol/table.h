@@ -30,7 +30,6 @@
 #ifndef TARGET_CLUSTER_PROTOCOL_TABLE_H
 #define TARGET_CLUSTER_PROTOCOL_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

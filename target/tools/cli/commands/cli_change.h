@@ -8,7 +8,6 @@
 
 #include <jansson.h>
 #include <limits.h>
-#include <stdbool.h>
 
 #define CLI_CONTROL "/run/holdfast/control.sock"
 

@@ -7,8 +7,6 @@
 #ifndef TARGET_CLI_HOST_STEPS_H
 #define TARGET_CLI_HOST_STEPS_H
 
-#include <stdbool.h>
-
 #include "target/tools/cli/terminal/cli_table.h"
 
 enum host_steps { HOST_STEPS_OFFLINE, HOST_STEPS_ONLINE, HOST_STEPS_REMOVE, HOST_STEPS_REPLACE };

@@ -12,7 +12,6 @@
 #define TARGET_CLI_HINTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /*
  * Removes each hint with its clause, in place. is_fact: the first clause says what has happened,

@@ -4,7 +4,6 @@
 #define TARGET_CLI_JSON_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 enum cli_json { CLI_JSON_OFF, CLI_JSON_DOCUMENT, CLI_JSON_LINES };
 
