@@ -67,7 +67,7 @@ def environment(job, build):
         env.pop(name, None)
     # Tests start python3 often, and that of a version manager starts ten times slower and lacks the distribution's modules.
     if os.path.exists("/usr/bin/python3"):
-        env["PATH"] = "/usr/bin:" + env["PATH"]
+        env["PATH"] = f"{TOP}/tests/bin:{env['PATH']}"
     faster = os.path.join(env.get("HF_CACHE") or os.path.expanduser("~/.cache/holdfast"), "bin")  # see fast_jq.sh
     if os.path.isdir(faster):
         env["PATH"] = f"{faster}:{env['PATH']}"
