@@ -3,6 +3,7 @@
  * Lets a daemon under qemu-user execute itself for an upgrade, without a handler in binfmt_misc.
  * Link it with --wrap=fexecve,--wrap=posix_spawnp.
  */
+#include <errno.h>
 #include <limits.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -40,6 +41,9 @@ int emulated_spawn(pid_t *pid, const char *program, const posix_spawn_file_actio
 {
 	char *words[WORDS_MAX];
 
+	/* QEMU makes vfork() a fork(), so the C library cannot report that the exec has failed. */
+	if (strchr(program, '/') && access(program, F_OK))
+		return errno;
 	if (strncmp(program, FDS, strlen(FDS)) != 0)
 		return real_spawn(pid, program, files, attr, argv, env);
 	return real_spawn(pid, QEMU, files, attr, qemu_command(words, program, argv), env);
