@@ -9,7 +9,7 @@ port=('' "${ports[@]:2:3}")	# of gateway 1, 2 and 3
 G=${B%-asan}/tests/gateways
 # Without it the sanitizer stops at the first exception in Ceph's library, which the daemon loads while it runs.
 asan=''
-[[ $B != *-asan ]] || asan=$(gcc -print-file-name=libstdc++.so.6)
+[[ $B != *-asan ]] || asan=libstdc++.so.6
 C=$D/ceph
 [ ! -w /dev/shm ] || C=$(mktemp -d /dev/shm/hf-gateways.XXXXXX)
 T=$IQN:t
