@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The model of Windows (windows_fixture.py) with each command of `holdfast`. A new command needs a row in one of the tables."""
+import contextlib
 import dataclasses
 import re
 
@@ -209,6 +210,12 @@ class Restarts(Server):
     """The next sessions report a new list of LUNs to I/O, because a number may have another disk by then. A LUN that opens
     after the rescan reports it once more."""
     new_list_pause = 2 * RESCAN_S
+
+    @contextlib.contextmanager
+    def step(self, **allowed):
+        """A write waits once for a new capacity only if no restart falls between the reports of the node's sessions."""
+        with super().step(**allowed), self.writing if "own_pause" in allowed else contextlib.nullcontext():
+            yield
 
     def run_command(self, line, status=0):
         out = super().run_command(line, status)

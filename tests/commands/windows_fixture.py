@@ -60,6 +60,7 @@ class Nodes:
     def start_nodes(self):
         self.nodes = {name: Node(f"{MICROSOFT}:{name}", key) for key, name in enumerate(NODES, 1)}
         self.owner_node, self.disk, self.ends_sessions = self.nodes["idle1"], Disk.WORKS, False
+        self.writing = threading.Lock()  # a step that holds it stops the nodes between two writes
         self.known = {name: lun["naa"] for name, lun in self.served_luns().items()}
         for name, node in self.nodes.items():
             self.addCleanup(node.disconnect)
@@ -121,8 +122,9 @@ class Nodes:
         def work():
             wrong = []
             while not done.is_set():
-                for name in self.having("busy"):
-                    wrong += self.write(name, Disk.FAILS if loses_keys else meanwhile, pause, own_pause)
+                with self.writing:
+                    for name in self.having("busy"):
+                        wrong += self.write(name, Disk.FAILS if loses_keys else meanwhile, pause, own_pause)
                 self.idle()
             return wrong
         self.set_patience(lambda device: device.naa != self.known["disk"] or meanwhile == Disk.WORKS)
