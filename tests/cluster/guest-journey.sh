@@ -67,6 +67,9 @@ map_of() {
 	dmsetup info -c --noheadings -o name -u "mpath-3$1"
 }
 
+# node_of NAA: prints the kernel's own device of that disk's map.
+node_of() { echo "/dev/$(dmsetup info -c --noheadings -o blkdevname -u "mpath-3$1")"; }
+
 # paths_of NAA N: whether N paths of that disk work.
 paths_of() {
 	[ "$(multipathd show paths raw format '%w %t %T' | grep -c "^3$1 active ready")" = "$2" ] && [ -b "/dev/disk/by-id/dm-uuid-mpath-3$1" ]

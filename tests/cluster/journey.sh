@@ -328,10 +328,13 @@ troubleshooting() {
 	typed_soon guide_shows troubleshooting result
 	on s 'holdfast lun set --force sql readonly=on'
 	attach a sql
-	on a 'no_map_errors; fails dd if=/hf/saved of=/dev/sql bs=4k count=1 oflag=direct'
+	# multipathd now reloads the map, and dd would create a file in place of udev's missing link.
+	local write
+	write="dd if=/hf/saved of=\$(node_of $(naa sql)) bs=4k count=1 oflag=direct conv=nocreat"
+	on a "no_map_errors; fails $write"
 	on s "$(quoted troubleshooting 'holdfast lun set LUN readonly=off' LUN=sql)"
 	attach a sql
-	on a 'soon dd if=/hf/saved of=/dev/sql bs=4k count=1 oflag=direct; dmesg -C'
+	on a "soon $write; dmesg -C"
 
 	say "the other settings that the page names"
 	on s "$(quoted troubleshooting 'holdfast portal set NAME networks=OLD,NEW' NAME=storage1 OLD=10.77.1.0/24 NEW=10.77.9.0/24)
