@@ -14,7 +14,7 @@ struct image_kind {
 
 /*
  * What the file or device at path is by its magic number. NULL: a raw disk, as far as can be told.
- * Reads two blocks and leaves nothing in the page cache. May block. Any thread.
+ * Reads its start and its end, and leaves nothing in the page cache. May block. Any thread.
  */
 const struct image_kind *image_look(const char *path);
 

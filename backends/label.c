@@ -27,7 +27,6 @@ enum {
 	FORMAT = 1,
 	SECTOR_MIN = 512,
 	SECTOR_MAX = 4096,
-	START_BYTES = 2 * SECTOR_MAX, /* has the header with either size of sectors */
 	ENTRIES = 128,
 	ENTRY_BYTES = 128,
 	TABLE_BYTES = ENTRIES * ENTRY_BYTES,
@@ -117,7 +116,7 @@ static int parse_header(const uint8_t *data, uint64_t sector, struct label *out)
 	return 0;
 }
 
-static int parse_start(const uint8_t start[START_BYTES], struct label *out)
+static int parse_start(const uint8_t start[LABEL_START_BYTES], struct label *out)
 {
 	const int err = parse_header(start + SECTOR_MIN, SECTOR_MIN, out);
 
@@ -152,7 +151,7 @@ static int read_backup(int fd, uint64_t device_size, uint64_t sector, struct lab
 
 int label_read(int fd, struct label *out)
 {
-	alignas(SECTOR_MAX) uint8_t start[START_BYTES];
+	alignas(SECTOR_MAX) uint8_t start[LABEL_START_BYTES];
 	const int err = read_all(fd, start, sizeof(start), 0);
 	uint64_t size = 0, sector = 0;
 
@@ -163,15 +162,21 @@ int label_read(int fd, struct label *out)
 	return read_backup(fd, size, sector, out) ? err : 0;
 }
 
+bool label_is_present(const uint8_t start[LABEL_START_BYTES])
+{
+	struct label label;
+
+	return parse_start(start, &label) != -ENODATA;
+}
+
 bool label_peek(int fd, bool *missing)
 {
-	uint8_t start[START_BYTES];
+	uint8_t start[LABEL_START_BYTES];
 	const struct iovec all = { start, sizeof(start) };
-	struct label label;
 
 	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
 	if (preadv2(fd, &all, 1, 0, RWF_NOWAIT) == sizeof(start)) {
-		*missing = parse_start(start, &label) == -ENODATA;
+		*missing = !label_is_present(start);
 		return true;
 	}
 	(void)posix_fadvise(fd, 0, sizeof(start), POSIX_FADV_WILLNEED);

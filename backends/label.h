@@ -21,9 +21,10 @@
 
 #include <stdint.h>
 
-#define LABEL_MARGIN	 (UINT64_C(16) << 20)
-#define LABEL_ALIGN	 (UINT64_C(1) << 20) /* of the data offset */
-#define LABEL_OFFSET_MAX (UINT64_C(256) << 20)
+#define LABEL_MARGIN	  (UINT64_C(16) << 20)
+#define LABEL_ALIGN	  (UINT64_C(1) << 20) /* of the data offset */
+#define LABEL_OFFSET_MAX  (UINT64_C(256) << 20)
+#define LABEL_START_BYTES 8192 /* these first bytes have the header, with either size of sectors */
 
 struct blockdev;
 
@@ -46,6 +47,8 @@ uint64_t label_choose_offset(const struct blockdev *dev, uint64_t needed);
  * one at the end counts. -ENODATA: there is no label. -EPROTO: it has a later format.
  */
 int label_read(int fd, struct label *out);
+/* Whether a device or an image that begins with these bytes has a label, of any format. */
+bool label_is_present(const uint8_t start[LABEL_START_BYTES]);
 /* Sets *missing from the page cache. Or it starts a read, and returns false without waiting. */
 bool label_peek(int fd, bool *missing);
 /* Gives the device a new label, durably. It overwrites both margins, and nothing between them. */

@@ -9,7 +9,7 @@
 #include "backends/blockdev.h"
 #include "backends/label.h"
 
-/* A file is not examined: its host may be a Holdfast server. A bad sector is no label either. */
+/* A file with a label is served, and image_look() reports it. A bad sector is no label. */
 static int check_bare(const struct store *s, struct store_place place)
 {
 	struct label label;

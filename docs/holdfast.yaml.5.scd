@@ -670,7 +670,7 @@ also have mode 0640 and that user's primary group.
 *format:* _WORD_
 	raw confirms that the file is a raw disk, whatever its contents. Otherwise commands and reloads
 	refuse a new writable file or device that looks like a disk image or archive (VHDX, VHD, qcow2,
-	VMDK, gzip and others), because hosts would see an empty disk and offer to initialise it. A LUN
+	VMDK, gzip, a labelled drive and others), because hosts would see an empty disk and offer to initialise it. A LUN
 	that is served as a raw disk already, or is in the file when the daemon starts, only gets a
 	warning. Default: raw, with this check.
 

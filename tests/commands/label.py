@@ -256,6 +256,18 @@ class Serving(LabelTest):
             self.assertIn(why, self.holdfast("lun", "online", "new").err)
             self.assertNotEqual(self.luns()["new"]["state"], "ready")
 
+    def test_an_image_of_the_drive_is_no_new_disk(self):
+        self.add(self.large_sectors, "block_size=4096", name="large", number=8)
+        image = self.data / "image.img"
+        for drive in self.first, self.large_sectors:
+            shutil.copyfile(drive, image)
+            shutil.chown(image, "daemon")
+            refused = self.holdfast("lun", "add", "--force", "kvm/9", "rescued", f"path={image}")
+            self.assertIn("an image of a drive with Holdfast's label", refused.err)
+            self.assertNotIn("rescued", self.luns())
+        self.add(image, "format=raw", name="nested", number=9)
+        self.assertEqual((self.luns()["nested"]["state"], self.luns()["nested"]["size"]), ("ready", SIZE + 2 * MARGIN))
+
     def test_it_grows(self):
         """By one margin, so that the old backup of the label would be the disk's last sector."""
         for size, adopt in (80 * M, lambda: self.text("lun", "resize", "new")), (96 * M, self.reopen):

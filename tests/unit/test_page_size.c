@@ -169,7 +169,7 @@ static void test_image_check_leaves_no_page_cached(void)
 		page = page_sizes[i];
 		dropped_pages = 0;
 		CU_ASSERT_PTR_NULL(image_look(path));
-		CU_ASSERT_EQUAL(dropped_pages, 2);
+		CU_ASSERT_EQUAL(dropped_pages, pages_for(8192) + pages_for(512));
 	}
 }
 
