@@ -271,6 +271,19 @@ class Files(LiveTest):
         self.finish(command, 0)
         self.assert_served_from(self.new / "second.img")
 
+    def test_the_job_ends_while_the_switch_waits(self):
+        session = self.login("a")
+        command = self.start_and_hold(self.moved)
+        self.does(session, "second", "reserve6")
+        (self.dir / "hold").unlink()
+        self.assertIn("Waiting for a host to release its RESERVE(6)", command.stderr.readline())
+        self.text("job", "cancel", str(self.jobs()[0]["job"]))
+        soon(lambda: not self.jobs())
+        session.send(NUMBERS["second"], struct.pack(">B5x", 0x17), b"")
+        self.assertEqual(session.status(), 0)
+        self.assertIn("the job was cancelled", self.finish(command, 1))
+        self.assert_unmoved()
+
     def test_data_dir_is_lost_after_the_move(self):
         def problems():
             return [problem["text"] for problem in self.json("problem", "list")["problems"]]

@@ -66,18 +66,26 @@ static void remove_unused_copy(const struct replacement *p, const struct replace
 		unlink(d->path);
 }
 
-/* Returns the job as a new reference, or NULL. */
-static json_t *start_copy(struct replacement *p, struct replace_disk *d, struct txn_error *e)
+/* Returns a new request for the job that copies the disk. */
+static json_t *find_copy_request(const struct replace_disk *d)
 {
-	const struct txn_options *o = p->r->daemon;
 	char path[PATH_MAX];
-	json_t *rq, *job;
+	json_t *rq;
 
 	replace_copy_path(d, path);
 	rq = json_pack("{s:s, s:s, s:s, s:b}", "cmd", "lun mirror", "lun", d->name, "path", path,
 		       "find", true);
 	if (d->data_offset)
 		json_put_int(rq, "data_offset", d->data_offset);
+	return rq;
+}
+
+/* Returns the job as a new reference, or NULL. */
+static json_t *start_copy(struct replacement *p, struct replace_disk *d, struct txn_error *e)
+{
+	const struct txn_options *o = p->r->daemon;
+	json_t *rq = find_copy_request(d), *job;
+
 	job = ask_daemon(o, json_incref(rq), e);
 	if (e->kind == TXN_NOT_FOUND) {
 		txn_error_free(e);
@@ -217,15 +225,36 @@ static void abandon_copy(const struct replacement *p, const struct replace_disk 
 	remove_unused_copy(p, d);
 }
 
+/* A job that fails after it has caught up discards its copy. Its error then replaces *e. */
+static void take_job_error(struct live_switch *s, json_t *job, struct txn_error *e)
+{
+	const struct txn_options *o = s->p->r->daemon;
+	struct txn_error cause = { TXN_OK };
+	bool has_ended;
+
+	json_decref(ask_daemon(o, find_copy_request(s->d), &cause));
+	has_ended = cause.kind == TXN_NOT_FOUND;
+	txn_error_free(&cause);
+	if (has_ended && !txn_job_wait(o, job, TXN_UNTIL_DONE, &cause) &&
+	    cause.kind != TXN_NOT_FOUND) {
+		s->unreadable = cause.kind == TXN_BACKEND;
+		txn_error_free(e);
+		txn_error_move(e, &cause);
+	}
+	txn_error_free(&cause);
+}
+
 /* Returns whether it is to be tried again. */
-static bool try_switch(struct replacement *p, struct replace_disk *d, const json_t *job,
-		       bool *unreadable, struct txn_error *e)
+static bool try_switch(struct replacement *p, struct replace_disk *d, json_t *job, bool *unreadable,
+		       struct txn_error *e)
 {
 	struct live_switch s = { p, d };
 	struct txn t;
 
 	if (txn_run(&t, p->r->config, p->r->daemon, edit_live_switch, &s))
 		grant_prune_after(&t, &t.error);
+	else if (t.state == TXN_UNCHANGED && !s.postponed)
+		take_job_error(&s, job, &t.error);
 	if (s.offered && (t.state == TXN_UNCHANGED || t.state == TXN_UNDONE))
 		abandon_copy(p, d, job);
 	if (s.postponed && t.error.kind == TXN_TIMEOUT)
