@@ -220,6 +220,17 @@ class ReplacedData(OutdatedTest):
         self.assertEqual((Path(self).write(), Path(self, B).write()), ("", PROTECTED))
         self.assertEqual((self.json("host", "admit", "--all")["admitted"], self.records()), ([B], []))
 
+    def test_the_problem_shows_all_that_an_admission_covers(self):
+        self.text("snapshot", "create", "second", "old")
+        path = self.mounted()
+        self.assertEqual(path.write(lun=1), "")
+        self.roll_back()
+        self.assertEqual(path.write(), PROTECTED)
+        self.assertRegex(self.holdfast("problem", "list").out, r"its writes were refused\n.* had unmounted the disk before .* all disks")
+        self.text("snapshot", "rollback", "--force", "--online", "second@old")
+        path.ask(READY, lun=1)
+        self.assertIn("its writes were refused; its device for second is outdated, too", self.holdfast("problem", "list").out)
+
     def test_restores(self):
         self.text("backup", "add", "job", "luns=disk", f"to={self.dir}/backups", "manual=on")
         self.text("backup", "run", "job")

@@ -511,7 +511,8 @@ const struct problem_row problem_rows[PROBLEM_KINDS] = {
 	  "The host's writes to this disk are refused, because its cached data would corrupt the "
 	  "disk.",
 	  "On the host, unmount the disk, detach it and rescan. Or restart the host. Admit the "
-	  "host only if it has not used the disk since before the data was replaced.",
+	  "host only if it had unmounted the disk before the data was replaced: an idle mount "
+	  "corrupts the disk, too. An admission covers all disks of the host.",
 	  { CMD_ADMIT },
 	  .at_once = true },
 	[PROBLEM_HOST_OUTDATED_NUMBER] = { "host_outdated/number", PART_HOSTS,

@@ -11,13 +11,47 @@
 #include "target/serve/lu/lu.h"
 #include "target/serve/manage/outdated.h"
 
-static void raise_outdated(struct problem_list *problems, const struct host_device *d)
+struct outdated_check {
+	struct problem_list *problems;
+	json_t *luns; /* for each initiator, an object with the names of its outdated LUNs */
+};
+
+static void note_lun(void *check, const struct host_device *d)
+{
+	const struct outdated_check *c = check;
+	const char *initiator = d->session->nexus->initiator;
+
+	if (!json_object_get(c->luns, initiator))
+		json_object_set_new(c->luns, initiator, json_object());
+	json_object_set_new(json_object_get(c->luns, initiator), lu_known(d->lu)->name,
+			    json_true());
+}
+
+/* An admission covers all disks of a host, so its problem must show that there are more. */
+static void name_other_luns(char *text, size_t size, json_t *luns, const char *lun)
+{
+	const char *name, *first = NULL;
+	size_t others = 0;
+	json_t *unused;
+
+	json_object_foreach(luns, name, unused) {
+		if (strcmp(name, lun) != 0 && !others++)
+			first = name;
+	}
+	if (others > 1)
+		(void)snprintf(text, size, "; its devices for %s and %zu more are outdated, too",
+			       first, others - 1);
+	else if (others)
+		(void)snprintf(text, size, "; its device for %s is outdated, too", first);
+}
+
+static void raise_outdated(const struct outdated_check *c, const struct host_device *d)
 {
 	const bool other_disk = d->in_use == DEVICE_OTHER_DISK;
 	const struct lu_ident *id = lu_known(d->lu);
 	struct problem problem = { PROBLEM_HOST_OUTDATED, d->session->nexus->initiator,
 				   .critical = d->refused, .lun = id->name };
-	char naa[2 * LU_NAA_LEN + 1], line[PROBLEM_TEXT_MAX];
+	char naa[2 * LU_NAA_LEN + 1], line[PROBLEM_TEXT_MAX], others[PROBLEM_TEXT_MAX] = "";
 
 	if (other_disk) {
 		problem.kind = PROBLEM_HOST_OUTDATED_NUMBER;
@@ -28,26 +62,29 @@ static void raise_outdated(struct problem_list *problems, const struct host_devi
 		problem.command =
 			(struct problem_command){ "create a new device, on a Linux host", line };
 	}
-	problem_raise(problems, &problem,
-		      "%s uses a device for LUN %u (%s) that %s; its writes %s refused",
+	name_other_luns(others, sizeof(others), json_object_get(c->luns, problem.subject),
+			id->name);
+	problem_raise(c->problems, &problem,
+		      "%s uses a device for LUN %u (%s) that %s; its writes %s refused%s",
 		      problem.subject, d->lun, id->name,
 		      other_disk ? "was created for another disk" : "is older than the disk's data",
-		      d->refused ? "were" : "will be");
+		      d->refused ? "were" : "will be", others);
 }
 
 /* A host has one problem: of its first device with a refused write, or else of its first. */
-static void check_device(void *arg, const struct host_device *d)
+static void check_device(void *check, const struct host_device *d)
 {
-	struct problem_list *problems = arg;
+	const struct outdated_check *c = check;
+	struct problem_list *problems = c->problems;
 	const char *initiator = d->session->nexus->initiator;
 	struct problem *earlier = problem_list_find(problems, PROBLEM_HOST_OUTDATED, initiator);
 
 	if (!earlier) {
-		raise_outdated(problems, d);
+		raise_outdated(c, d);
 	} else if (d->refused && !earlier->critical) {
 		const ptrdiff_t place = earlier - problems->items;
 
-		raise_outdated(problems, d);
+		raise_outdated(c, d);
 		if (!problems->incomplete)
 			problems->items[place] = problems->items[--problems->count];
 	}
@@ -55,7 +92,11 @@ static void check_device(void *arg, const struct host_device *d)
 
 void outdated_hosts_check(struct problem_list *problems)
 {
-	outdated_each_in_use(check_device, problems);
+	struct outdated_check check = { problems, json_object() };
+
+	outdated_each_in_use(note_lun, &check);
+	outdated_each_in_use(check_device, &check);
+	json_decref(check.luns);
 }
 
 struct lu_hosts {

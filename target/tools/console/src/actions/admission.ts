@@ -38,6 +38,6 @@ export const admitAll = (names: string[]): Form => ({
 export const vouchForHost = ({ subject }: Pick<Problem, "subject">): Form => ({
 	title: `Admit ${shortName(subject)}`, verb: "Admit", dryRun: "none",
 	text: "This lets the host write through its old devices. If it still has one of these disks mounted, it will damage the disk.",
-	fields: [isDown("The host has not used these disks since before their data was replaced")],
+	fields: [isDown("The host had unmounted all these disks before their data was replaced")],
 	command: () => ({ name: "host admit", args: [subject] }),
 });
