@@ -360,7 +360,8 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	Also lets the host write through outdated devices. A device is outdated after a rollback, a
 	restore or a replaced file, and if its LUN number leads to another disk. Its writes fail with
 	DATA PROTECT until the host creates a new device. The command covers the LUNs that this
-	server has open, and the changed numbers of hosts that are logged in.
+	server has open, and the changed numbers of hosts that are logged in. It names the offline LUNs
+	for which it must be repeated.
 
 *host forget-paths* _HOST_
 	Forgets the host's refusals and the paths that are down, as after a network card was removed.

@@ -220,6 +220,20 @@ class ReplacedData(OutdatedTest):
         self.assertEqual((Path(self).write(), Path(self, B).write()), ("", PROTECTED))
         self.assertEqual((self.json("host", "admit", "--all")["admitted"], self.records()), ([B], []))
 
+    def test_an_admission_names_the_offline_luns(self):
+        path = self.mounted()
+        self.text("lun", "offline", "second")
+        self.text("lun", "offline", "disk")
+        self.text("snapshot", "rollback", "--force", "disk@old")
+        for _ in "before the host is listed", "afterwards":
+            self.assertEqual(self.json("host", "admit", "a")["offline_luns"], ["disk"])
+            self.assertIn("LUN disk is offline, so no host is admitted to it", self.text("host", "admit", "a"))
+            self.text("lun", "online", "disk")
+            self.assertEqual(path.write(), PROTECTED)
+            self.text("lun", "offline", "disk")
+        self.text("lun", "online", "disk")
+        self.assertEqual((self.json("host", "admit", "a")["offline_luns"], path.write()), ([], ""))
+
     def test_the_problem_shows_all_that_an_admission_covers(self):
         self.text("snapshot", "create", "second", "old")
         path = self.mounted()

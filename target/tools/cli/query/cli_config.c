@@ -241,6 +241,11 @@ void cli_show_admitted(FILE *out, json_t *result)
 		(void)fprintf(out, "%s is admitted\n", json_string_value(item) ?: "");
 	json_array_foreach(cli_at(result, "kept_out"), i, item)
 		(void)fprintf(out, "%s\n", string(item, "text"));
+	json_array_foreach(cli_at(result, "offline_luns"), i, item)
+		(void)fprintf(out,
+			      "LUN %s is offline, so no host is admitted to it. Bring it online "
+			      "first.\n",
+			      json_string_value(item) ?: "");
 }
 
 /* Adds "3 of 4 paths", or the state of a host that has none. */
