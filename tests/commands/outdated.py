@@ -185,7 +185,7 @@ class ReplacedData(OutdatedTest):
         stale = self.mounted(B)
         self.text("lun", "offline", "disk")
         self.assertIn("An administrator took disk offline", self.holdfast("status").out)
-        self.text("snapshot", "rollback", "--force", "disk@old")
+        self.assertIn("every host has detached it", self.text("snapshot", "rollback", "--force", "disk@old"))
         self.assertIn("Disk disk waits offline after a restore or rollback", self.holdfast("status").out)
         self.crash()
         self.assertIn("Disk disk waits offline after a restore or rollback", self.holdfast("status").out)

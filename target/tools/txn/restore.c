@@ -510,7 +510,7 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 		txn_note_add(t, "WARNING: " KEEPS_WWID "%s", s->wwid_advice);
 	if (s->fill.mode == FILL_IN_PLACE && !dry_run && !s->r->online)
 		txn_note_add(t,
-			     "Make sure that no host still has it mounted, then run 'holdfast lun "
+			     "Make sure that every host has detached it, then run 'holdfast lun "
 			     "online %s'.",
 			     name);
 	json_object_foreach(json_object_get(s->manifest, "settings"), key, value)
