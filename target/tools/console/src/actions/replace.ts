@@ -96,7 +96,7 @@ export async function replaceDrive(from?: { source: string; version: Version }, 
 			},
 			{ name: "--force", label: "Accept doubts", type: "checkbox", help: "Only needed if the review or an error asks for it." },
 			{
-				name: "--hosts-restarted", type: "checkbox", label: "Every host has unmounted these disks, or was restarted",
+				name: "--hosts-restarted", type: "checkbox", label: "Every host has detached these disks, or was restarted",
 				help: "Otherwise a disk that gets older data stays offline, because a host would write its cached data over that.",
 			},
 		],
