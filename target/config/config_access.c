@@ -373,11 +373,25 @@ void check_hosts(struct check *k)
 
 /* ---- hosts of a target ----------------------------------------------------------------------- */
 
+static bool is_first_of_group(const struct config *c, unsigned at)
+{
+	const char *group = c->hosts[at].group;
+
+	for (unsigned i = 0; group && i < at; i++)
+		if (c->hosts[i].group && !strcmp(c->hosts[i].group, group))
+			return false;
+	return group;
+}
+
 static void unknown_host(struct check *k, const yaml_node_t *item, const char *name)
 {
 	char list[256] = "";
 	size_t n = 0;
 
+	for (unsigned i = 0; i < k->c->nhosts && n < sizeof(list); i++)
+		if (is_first_of_group(k->c, i))
+			n += (size_t)snprintf(list + n, sizeof(list) - n, "%s%s", n ? ", " : "",
+					      k->c->hosts[i].group);
 	for (unsigned i = 0; i < k->c->nhosts && n < sizeof(list); i++)
 		if (k->c->hosts[i].name)
 			n += (size_t)snprintf(list + n, sizeof(list) - n, "%s%s", n ? ", " : "",

@@ -178,8 +178,7 @@ static void test_hosts(void)
 
 	bad(HOST TARGET "hosts: [hv1, hv3, cluster, hv1]\n",
 	    "t.yaml:5: targets[0].hosts[1]: no host or group is called \"hv3\" (expected one of "
-	    "the "
-	    "section hosts: hv1)\n"
+	    "the section hosts: cluster, hv1)\n"
 	    "t.yaml:5: targets[0].hosts[3]: \"hv1\" a second time (expected once)\n");
 	bad(TARGET "hosts: [hv1]\n", "t.yaml:3: targets[0].hosts[0]: no host or group is called "
 				     "\"hv1\" (expected one of the "
