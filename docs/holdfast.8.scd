@@ -1140,7 +1140,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *initiator allow* _TARGET_ _INITIATOR_ | _HOST_ [readonly=on|off]
 	Adds an initiator name, a pattern, a host or a group to the target's ACL. The first entry needs
-	*--force*, because it locks out all other hosts. So does an entry that would let a host log
+	*--force* if it locks out other hosts. So does an entry that would let a host log
 	in without its own CHAP secret.
 
 *initiator deny* _TARGET_ _INITIATOR_ | _HOST_

@@ -470,8 +470,9 @@ first host with a matching pattern.
 
 	A target with writable LUNs is open to anyone who can reach the server if it has no
 	*initiators*, *hosts*, *networks* or *auth*, and one of its portals listens on
-	0.0.0.0 or [::] without *networks*. It is served, with a warning. If open access is intended,
-	set *initiators: ["\*"]*.
+	0.0.0.0 or [::] without *networks*. If any host of the server has a secret, such a target is
+	open on every portal. It is served, with a warning. If open access is intended, set
+	*initiators: ["\*"]*.
 
 	A target also counts as open if its only restriction is an *auth* with *optional*, or a
 	broad pattern here or in a host that the target lists. A pattern is broad if it accepts

@@ -115,17 +115,26 @@ static bool may_write(const struct config_target *t, const struct login_grant *g
 	return writable && !(g && g->readonly);
 }
 
+static bool any_host_has_secret(const struct config *c)
+{
+	for (unsigned i = 0; i < c->nhosts; i++)
+		if (config_needs_chap(&c->hosts[i].auth))
+			return true;
+	return false;
+}
+
 /*
  * Returns the pattern that opens the target, "" if it restricts nothing, or NULL if it is not open.
  */
 static const char *opened_by(const struct config *c, const struct config_target *t)
 {
 	const char *pattern = NULL;
-	bool everywhere = false;
+	/* A server whose hosts have secrets does not rely on the storage network alone. */
+	bool exposed = !config_has_acl(t) && any_host_has_secret(c);
 
 	for (unsigned i = 0; i < t->nportals; i++)
-		everywhere |= is_everywhere(&c->portals[t->portals[i]]);
-	if (!everywhere || t->nnetworks)
+		exposed |= is_everywhere(&c->portals[t->portals[i]]);
+	if (!exposed || t->nnetworks)
 		return NULL;
 	if (!config_needs_chap(&t->auth) && may_write(t, NULL))
 		pattern = t->nhosts || t->ninitiators ? broad_pattern(t->initiators, t->ninitiators)

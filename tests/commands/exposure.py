@@ -47,6 +47,13 @@ class Secrets(InitTest):
         self.assertEqual(self.luns()["vms"]["state"], "ready")
         self.assertEqual(self.incidents_of_restart(), [("target_opened", DATA)])
 
+    def test_an_opened_target_is_a_problem_until_it_has_an_acl(self):
+        self.replace_acl("")
+        self.incidents_of_restart()
+        self.assertEqual(self.json("status")["open_targets"], [DATA])
+        self.text("initiator", "allow", "data", "*")
+        self.assertEqual(self.json("status")["open_targets"], [])
+
     def test_a_start_reports_a_target_once_for_all_names(self):
         self.replace_acl(f'initiators: ["{IQN}:x", "{IQN}:y"]')
         self.assertEqual(self.incidents_of_restart(), [("target_opened", DATA)])

@@ -260,6 +260,13 @@ static void test_open(void)
 		{ "", "  networks: [192.0.2.0/24]\n", false },
 		{ "", "  auth: {user: u, secret: abcdefghijklmn}\n", false },
 		{ "", "  auth: {user: u, secret: abcdefghijklmn, optional: on}\n", true },
+#define ONE_ADDRESS	"portals:\n- {name: p, listen: \"192.0.2.1:3260\"}\n"
+#define HOST_WITH(more) "hosts:\n- {name: h, initiators: [iqn.2026-11.com.example:h]" more "}\n"
+#define SECRET		", auth: {user: u, secret: abcdefghijklmn}"
+		{ ONE_ADDRESS HOST_WITH(""), "", false },
+		{ ONE_ADDRESS HOST_WITH(SECRET), "", true },
+		{ ONE_ADDRESS HOST_WITH(SECRET), "  initiators: ['iqn.*']\n", false },
+		{ ONE_ADDRESS HOST_WITH(SECRET), "  networks: [192.0.2.0/24]\n", false },
 #define PATTERN(p) "  initiators: [iqn.2026-11.com.example:h, " p "]\n"
 		{ "", PATTERN("'iqn.1991-05.com.microsoft:*'"), true },
 		{ "", PATTERN("'iqn.1993-08.org.debian:01:*'"), true },

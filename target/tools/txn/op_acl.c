@@ -176,13 +176,14 @@ static int position(const struct who *w)
 
 static bool allow(struct txn *t, const yaml_node_t *target, struct who *w)
 {
+	const bool locks_out_others = is_open(w->before, w) && strcmp(w->name, "*") != 0;
 	const char *found;
 	json_t *item;
 
 	if (!w->is_host &&
 	    !txn_check_initiator(t, w->name, "the section hosts has no such host or group either"))
 		return false;
-	if (is_open(w->before, w) && !t->options.force && !t->options.dry_run) {
+	if (locks_out_others && !t->options.force && !t->options.dry_run) {
 		txn_fail(&t->error, TXN_NEEDS_FORCE, "every host may log in to %s now",
 			 w->target_name);
 		return txn_advise(
