@@ -96,6 +96,10 @@ guest a 'umount /sys/fs/cgroup; rm -rf /run/systemd/{journal,transient,units} /r
 systemd_start a
 systemd_says a 'logged_in() { [ $(iscsiadm -m session | wc -l) = 2 ]; }; wait_for logged_in'
 expect "the unit that has logged in" "$(systemd_says a 'journalctl -o cat -u open-iscsi | grep -c "Login to.*successful"')" 2
+
+say "so does a restart of open-iscsi"
+systemd_says a 'iscsiadm -m discovery -t sendtargets -p 10.77.1.1; systemctl restart open-iscsi
+	logged_in() { [ $(iscsiadm -m session | wc -l) = 2 ]; }; wait_for logged_in'
 guest_kill a
 
 say "a joining host activates the volume group on the map"

@@ -413,6 +413,21 @@ class LinuxScript(CommandTest):
         self.says(0, self.text("host", "script", "a"))
         self.assertIn("node.discovery_type = static", record.read_text())
 
+    def test_a_restored_record_no_longer_belongs_to_the_discovery(self):
+        script = self.text("host", "script", "a")
+        self.says(0, script)
+        record, = self.etc.glob(RECORDS)
+        link = self.etc / "iscsi/send_targets/server,3260" / ",".join(record.parts[-3:])
+        link.parent.mkdir(parents=True)
+        other = link.with_name("other")
+        other.touch()
+        for restore in (lambda: subprocess.run(["sh", "etc/iscsi/holdfast-records.sh"], cwd=self.root, check=True, capture_output=True),
+                        lambda: self.says(0, script)):
+            record.write_text("node.startup = manual\nnode.discovery_type = send_targets\n")
+            link.symlink_to(record.parent)
+            restore()
+            self.assertEqual(list(link.parent.iterdir()), [other])
+
     def test_another_host_and_an_outdated_script_change_nothing(self):
         old = self.text("host", "script", "a")
         self.text("secret", "set", "a", "--generate")

@@ -209,11 +209,14 @@ update_record() {
 	[ -z "$keys" ] || change "set$keys for $target at $portal" write_keys "$@"
 }
 
-# The copy is of a static record, so a record of another type shows a later discovery.
+# The copy is of a static record, so a record of another type shows a later discovery. The
+# deletion of a discovery deletes each record to which it still has a link.
 copy_record() {
 	! grep -Eqx 'node.discovery_type = (send_targets|isns)' "$file" ||
 		write_key node.discovery_type static || return
-	copy=$copies/${file#"$database/nodes/"}
+	name=${file#"$database/nodes/"}
+	copy=$copies/$name
+	rm -f "$database"/send_targets/*/"$(echo "$name" | tr / ,)"
 	[ "$(cat "$copy" 2>/dev/null)" = "$(cat "$file")" ] ||
 		(umask 077 && write_file "$copy" "$(cat "$file")")
 }
@@ -306,6 +309,8 @@ for copy in '$copies'/*/*/*; do
 		secret=$(sed -n "s/^node.session.auth.password = //p" "$file") auth=$copy
 		[ -z "$secret" ] || printf "%s\n" "$secret" | grep -qsFf - /etc/iscsi/iscsid.conf || auth=$file
 		{ grep -v "^node.session.auth" "$copy"; grep "^node.session.auth" "$auth"; } | put $database "$file"
+		# Otherwise the deletion of that discovery would delete the record.
+		rm -f $database/send_targets/*/"$(echo "$name" | tr / ,)"
 	elif [ -s "$file" ] && [ "$(cat "$file")" != "$(cat "$copy")" ]; then
 		put '$copies' "$copy" <"$file"
 	fi
@@ -319,7 +324,11 @@ Before=open-iscsi.service iscsi.service holdfast-login.service
 
 [Service]
 Type=oneshot
-ExecStart=/bin/sh /etc/iscsi/holdfast-records.sh'
+ExecStart=/bin/sh /etc/iscsi/holdfast-records.sh
+
+# Also before a restart of open-iscsi.service, which has this alias.
+[Install]
+WantedBy=iscsi.service'
 }
 
 # open-iscsi reconnects a session for ever, but gives up a first login.
@@ -353,6 +362,7 @@ ExecStart=/bin/sh /etc/iscsi/holdfast-login.sh
 [Install]
 WantedBy=multi-user.target'
 	[ -z "$changed" ] || systemctl daemon-reload
+	enable_unit holdfast-records
 	enable_unit holdfast-login
 }
 
