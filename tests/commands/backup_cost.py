@@ -10,7 +10,7 @@ import subprocess
 from backup_fixture import BLOCK, DAY, M, PAGE, SCRUB_DAYS, BackupTest, OnDevice, frame
 from backup_open import MEDIUM_ERROR, TABLE, OpenTest
 from command import PROGRAMS, main
-from injector import FAIL, Injector
+from injector import FAIL, Injected
 
 TABLE_BLOCKS, TABLE_SIZE = TABLE // BLOCK, 3 * BLOCK
 
@@ -213,12 +213,7 @@ class RestoreFile(Restore):
             self.assertIn(b"this version is damaged", answer()[1])
 
 
-class ReadError(BackupTest):
-    def preload(self):
-        self.injector = Injector(self.dir / "faults")
-        library, control = self.injector.environment
-        return [f"{super().preload()[0]}:{library.partition('=')[2]}", control]
-
+class ReadError(Injected, BackupTest):
     def test_an_unreadable_block_is_overwritten(self):
         self.write(50)
         self.add_job("manual=on")

@@ -4,7 +4,7 @@ import shutil
 
 from backup_fixture import BackupTest
 from command import main
-from injector import MODES, Injector, sweep
+from injector import MODES, Injected, sweep
 from power_cut import PowerCuts
 
 
@@ -118,12 +118,7 @@ class Cases:
         self.sweep(lambda: arguments, check)
 
 
-class Faults(Cases, BackupTest):
-    def preload(self):
-        self.injector = Injector(self.dir / "faults")
-        library, control = self.injector.environment
-        return [f"{super().preload()[0]}:{library.partition('=')[2]}", control]
-
+class Faults(Injected, Cases, BackupTest):
     def sweep(self, command, check):
         def try_fault(victim, mode, nth):
             self.prepare()

@@ -5,6 +5,7 @@ import shutil
 
 from backup_fixture import BLOCK, DAY, HOUR, BackupTest, OnDevice, run
 from command import PROGRAMS, TARGET, main, soon
+from injector import FAIL, Injected
 from service import STORED
 
 
@@ -303,7 +304,7 @@ class NewServer(JobTest):
         pass
 
 
-class Online(JobTest):
+class Online(Injected, JobTest):
     RESTORE = ("backup", "restore", "--online", "--with-wwid", "job", "disk")
 
     def setUp(self):
@@ -335,6 +336,15 @@ class Online(JobTest):
         self.fails("is damaged", *self.RESTORE, "--force")
         self.assertEqual(self.config.read_text(), before)
         self.assert_served_as(wwid)
+
+    def test_a_restore_that_fails_keeps_the_new_wwid(self):
+        """Hosts must not take the partly overwritten disk for the old one."""
+        self.injector.arm(FAIL, 1, "pwrite disk.img")
+        self.fails("Input/output error", *self.RESTORE, "--force")
+        self.assertEqual((self.luns()["disk"]["naa"], self.luns()["disk"]["served"]), (self.wwid, False))
+        self.text(*self.RESTORE, "--force")
+        self.assert_served_as(self.wwid)
+        self.assert_data(self.disk, self.pages)
 
     def test_the_disk_of_another_lun_is_refused(self):
         self.add_lun("other")

@@ -131,6 +131,8 @@ class Use(OpenTest):
         self.open()
         self.assert_served()
         self.assertNotEqual(self.luns()[NAME]["uuid"], self.luns()["disk"]["uuid"])
+        extents = bytes.fromhex(nexus.ask(self.copy, 0, struct.pack(">BB8xI2x", 0x9e, 0x12, 24).hex(), True))  # GET LBA STATUS
+        self.assertEqual(struct.unpack(">8xQIB3x", extents), (0, self.SIZE // 512, 0), "a copy must not skip any block")
         with self.assertRaises(nexus.Refused):
             nexus.Session(int(ISCSI_PORT), self.target, f"{IQN}:a", 1)
         for offset, pages in (PAGE, 1), (2 * BLOCK - PAGE, 2), (BLOCK, 1), (self.SIZE - PAGE, 1):

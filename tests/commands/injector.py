@@ -68,3 +68,12 @@ class Injector:
         self.stop_counting()
         self.release()
         return struct.unpack_from("I", self.shared, 4)[0]
+
+
+class Injected:
+    """For a BackupTest: its daemon runs with `self.injector`."""
+
+    def preload(self):
+        self.injector = Injector(self.dir / "faults")
+        library, control = self.injector.environment
+        return [f"{super().preload()[0]}:{library.partition('=')[2]}", control]

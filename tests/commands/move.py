@@ -574,7 +574,7 @@ class OnFailingDevice(MoveTest):
         evict(self.drive.path)
         self.moved = f"second={self.new}/second.img"
 
-    def interrupt_in_the_middle(self, wait):
+    def interrupt_in_the_middle(self, wait, copied=4 * M):
         """The first half comes from the page cache, and the next read hangs. Returns what the command says."""
         self.text("lun", "offline", "--force", "second")
         self.mount(self.new, "16M")
@@ -592,7 +592,7 @@ class OnFailingDevice(MoveTest):
             said += command.communicate(timeout=HANG_S)[1]
             self.drive.release()
         evict(self.drive.path)
-        self.assertEqual(self.progress()["copied"], 4 * M)
+        self.assertEqual(self.progress().get("copied", 0), copied)
         return said
 
 
@@ -611,6 +611,32 @@ class Device(OnFailingDevice):
         self.assertEqual(self.ranges(self.attempt("--json", "--hosts-restarted").json(), "second"), [])
         self.assert_bytes("second", self.expected)
         self.assert_restored([2, 2, 2])
+
+    def test_a_flush_in_the_middle_fails(self):
+        """A checkpoint is due after the wait. A second flush would succeed without the data."""
+        def fail_the_checkpoint(command):
+            said = command.stderr.readline()
+            injector.arm(MODES["fail"], 1, "fdatasync .part-")
+            self.drive.release()
+            self.assertEqual(command.wait(HANG_S), 1)
+            return said
+        injector = Injector(self.dir / "faults")
+        self.environment = injector.environment
+        self.interrupt_in_the_middle(fail_the_checkpoint, copied=0)
+        self.assertTrue(injector.hit())
+        self.assertEqual(self.attempt("--hosts-restarted").status, 0)
+        self.assert_bytes("second", self.expected)
+
+    def test_the_terminal_closes(self):
+        """The signal goes to the reading child, too."""
+        def hang_up(command):
+            children = pathlib.Path(f"/proc/{command.pid}/task/{command.pid}/children").read_text().split()
+            self.assertTrue(children)
+            for pid in *children, command.pid:
+                os.kill(int(pid), signal.SIGHUP)
+            command.wait(HANG_S)
+            return ""
+        self.assertIn("interrupted", self.interrupt_in_the_middle(hang_up))
 
     def test_the_last_flush_hangs(self):
         """The command would poll the LUN's state for a minute, so it is interrupted there."""
