@@ -97,6 +97,7 @@ say "1. validation"
 on server guide_shows acceptance-kvm hosts
 on server guide_shows acceptance-kvm doctor
 guest a 'crm_resource --wait'
+guests "a b" "stonith_admin --history '*' --verbose >/tmp/history; cat /tmp/history; fails grep pending /tmp/history"
 on a guide_shows acceptance-kvm cluster
 on server guide_shows acceptance-kvm keys
 soon on server guide_shows acceptance-kvm healthy

@@ -91,10 +91,18 @@ with_names() {
 	echo "$1"
 }
 
+# Pacemaker exchanges the fencing history 5 s after a node has appeared, and logs nothing then. If the DC is just relaying its own
+# unfencing, the peer keeps that request as pending, and it counts as failed after the DC's next boot (fenced_history.c of 2.1.5).
+# The default dc-deadtime keeps the two apart, but that of guest-cib.xml does not. The broadcast cancels the fallback after 30 s.
+fencing_history_settles() {
+	guest a "sleep 5; stonith_admin --history '*' --broadcast"
+}
+
 cluster_form() {
 	cluster_install a b
 	pacemaker_logs '-> S_IDLE'
 	mon a 'Online: \[ a b \]'
+	fencing_history_settles
 	guest a "$1
 		$(guide kvm-pacemaker order)"
 	keys_are -
