@@ -1260,7 +1260,9 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 ## States in which hosts get NOT READY
 
 The LUN still reports its write cache, because Windows asks for it only once, when it starts a disk.
-A gateway also reports the capacity if it knows it, because Linux would keep a size of 0.
+It also reports the capacity that it had last, because Linux would keep a size of 0. Except on
+gateways, an *offline* LUN reports no capacity, so that hosts that boot create no multipath device
+for it.
 
 *wrong_disk* (lun\_failed)
 	The path leads to another disk than before. See *BLOCK DEVICES* in *holdfastd*(8).

@@ -13,7 +13,7 @@ enum {
 
 static uint64_t capacity_last(const struct lu_value *v)
 {
-	uint64_t blocks = lu_blocks(v);
+	uint64_t blocks = lu_blocks(v) ?: v->last_size / v->block_size;
 
 	return blocks ? blocks - 1 : 0;
 }

@@ -203,6 +203,7 @@ static void change_caps(const struct lu_value *old, const struct lu_request *rq,
 	next->soon = rq->soon;
 	next->damaged = rq->damaged;
 	next->away = rq->away;
+	next->last_size = rq->last_size;
 	next->active = rq->active;
 	if (rq->pr) {
 		next->pr = rq->pr;
@@ -226,8 +227,8 @@ static void change_caps(const struct lu_value *old, const struct lu_request *rq,
 		event_set(next, fx, UA_ACCESS_CHANGED, rq->seq, NULL);
 	fx->changed = !caps_eq(&old->caps, &next->caps) || old->not_ready != next->not_ready ||
 		      old->soon != next->soon || old->damaged != next->damaged ||
-		      old->away != next->away || !active_eq(&old->active, &next->active) ||
-		      old->id != next->id || rq->pr;
+		      old->away != next->away || old->last_size != next->last_size ||
+		      !active_eq(&old->active, &next->active) || old->id != next->id || rq->pr;
 }
 
 /* Hosts are warned before writes fail (SBC-3 4.7.3.7.2). */

@@ -20,7 +20,7 @@ enum lu_change_kind {
 	LU_CHANGE_REPAIRED, /* the administrator repaired the LU after a failed flush */
 	/*
 	 * The capabilities or the readiness of the disk changed: caps, not_ready, soon, damaged,
-	 * away, active.
+	 * away, last_size, active.
 	 */
 	LU_CHANGE_CAPS,
 	LU_CHANGE_SPACE,     /* the space for its data runs out */
@@ -64,6 +64,7 @@ struct lu_request {
 	const struct lu_ident *id;
 	bool not_ready, soon, damaged;
 	enum lu_away away;
+	uint64_t last_size;
 	struct lu_active active;
 	/*
 	 * LU_CHANGE_CAPS: the reservations in the saved state, not copied; NULL: unchanged.

@@ -131,6 +131,7 @@ struct lu_value {
 	bool nameless;	    /* hosts may have found no identity, before `soon` was set */
 	bool damaged;	    /* not ready, 04/03: the saved state cannot be read */
 	enum lu_away away;  /* not ready, and no disk is open to which anybody could write */
+	uint64_t last_size; /* not ready: the bytes that it was last served with; 0: unknown */
 	struct lu_active active;
 	struct lu_modes modes, saved; /* current and saved values */
 	struct lu_modes defaults;     /* as configured */

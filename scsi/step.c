@@ -205,11 +205,11 @@ static bool cmd_works_unready(const struct scsi_cmd *c, const struct lu_value *v
 	if (c->op->flags & OP_NOT_READY || cmd_starts(c))
 		return true;
 	/*
-	 * Linux keeps the size 0 for a path that it scans now. Multipath would later fail over to
-	 * that path, and hang. So a gateway tells the size if it knows it.
+	 * Without an answer, Linux keeps the size 0 for a path that it scans now, and I/O on that
+	 * path hangs once the LU is ready. It retries after BUSY. A gateway has the size in caps.
 	 */
 	if (c->op->plan == plan_read_capacity10 || c->op->plan == plan_read_capacity16)
-		return v->active.n && v->caps.size;
+		return v->active.n ? v->caps.size != 0 : v->last_size && !v->soon;
 	/*
 	 * Windows asks for the cache only when it starts a disk, ready or not. Without an answer it
 	 * never flushes (DiskStartFdo() of disk.sys). An optical LU's pages come from its plugin.

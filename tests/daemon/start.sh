@@ -74,6 +74,7 @@ hosts
 ok "what is there is served" asked "" 0 $READY
 ok "what is absent may come" asked 2/04/01 1 $READY
 ok "a wrong size is for the administrator" asked 2/04/03 2 $READY
+ok "a disk that was never served has no capacity" asked 2/04/03 2 $CAPACITY
 ok "no file is made where a file system is not mounted" asked 2/04/01 3 $READY
 ok "a reset of what is not there is answered" told "reset 0" reset 0 3
 ok "state: absent" soon state absent absent
@@ -103,7 +104,25 @@ ok "it starts without a disk it had" start "$D/a.yaml"
 ok "which is not replaced by an empty one" [ ! -e "$D/none/x.img" ]
 ok "state: absent, again" soon state unmounted absent
 ok "and says so" logs 'name=unmounted .*served before'
+hosts second
+ok "hosts get its last capacity" asked 00001fff00000200 3 $CAPACITY
+ok "although it is not ready" asked 2/04/01 3 $READY
+hosts_stop
 ok "it ends again" finish TERM
+sed 's/lun: 1,/lun: 5,/; s/lun: 3,/lun: 1,/' "$D/a.yaml" > "$D/b.yaml"
+ok "it starts with that disk under the number of another one" start "$D/b.yaml"
+ok "state: absent, under that number" soon state unmounted absent
+hosts third
+ok "hosts do not get the other's capacity" asked 2/04/01 1 $CAPACITY
+hosts_stop
+ok "it ends with that number" finish TERM
+sed 's/name: unmounted,/& online: off,/' "$D/a.yaml" > "$D/b.yaml"
+ok "it starts with that disk offline" start "$D/b.yaml"
+ok "state: offline" soon state unmounted offline
+hosts fourth
+ok "hosts get no capacity of an offline disk" asked 2/04/03 3 $CAPACITY
+hosts_stop
+ok "it ends with the offline disk" finish TERM
 kept=$(grep -l unmounted "$D"/state/lu-*.state)
 mv "$kept" "$D/kept"
 ln -s "${kept##*/}" "$kept"	# leads to itself, as unreadable as a bad block

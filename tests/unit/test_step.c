@@ -366,6 +366,13 @@ static void test_capacity_while_not_ready(void)
 		w.v.caps.size = 0;
 		world_run(&w, cdbs[i], 16, OP_DIR_IN, 32, NULL);
 		CU_ASSERT_EQUAL(w.c.status, SAM_CHECK_CONDITION);
+		w.v.active.n = 0;
+		w.v.last_size = 1 << 20;
+		world_run(&w, cdbs[i], 16, OP_DIR_IN, 32, NULL);
+		CU_ASSERT_EQUAL(w.c.status, SAM_GOOD);
+		w.v.soon = true;
+		world_run(&w, cdbs[i], 16, OP_DIR_IN, 32, NULL);
+		CU_ASSERT_EQUAL(w.c.status, SAM_BUSY);
 		END();
 	}
 }

@@ -311,6 +311,7 @@ void lu_change_caps(struct lu_change *c)
 	c->rq.soon = v->soon;
 	c->rq.damaged = v->damaged;
 	c->rq.away = v->away;
+	c->rq.last_size = v->last_size;
 	c->rq.active = v->active;
 }
 

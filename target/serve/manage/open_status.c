@@ -16,6 +16,7 @@
 #include "target/serve/manage/shown_again.h"
 #include "target/serve/observe/history.h"
 #include "target/serve/observe/witness.h"
+#include "target/state/shown.h"
 
 enum {
 	/*
@@ -128,6 +129,19 @@ struct shown_again *opening_compare_shown(struct opening *o, uint32_t told)
 	return shown_again_look(o->lu, daemon_state.state_dir, o->l, told);
 }
 
+void opening_read_last_size(struct opening *o)
+{
+	struct shown last;
+
+	if (o->shared || !o->known_as || o->last_size)
+		return;
+	if (shown_get(daemon_state.state_dir, o->node->name, (uint16_t)o->l->lun, &last))
+		return;
+	/* Another disk may have had this number. */
+	if (!memcmp(last.uuid, o->uuid, sizeof(last.uuid)))
+		o->last_size = last.size;
+}
+
 void opening_was_served(struct opening *o)
 {
 	o->was_served = true;
@@ -223,7 +237,7 @@ enum lu_away opening_away(enum tie_verdict verdict, int err, uint64_t ms)
 
 static void hosts_told(struct opening *o, bool soon, enum lu_away away, bool damaged)
 {
-	const uint64_t size = o->shared ? served_luns_size(o->l->uuid) : 0;
+	const uint64_t size = o->shared ? served_luns_size(o->l->uuid) : o->last_size;
 	struct lu_change *c;
 
 	pthread_mutex_lock(&o->lock);
@@ -240,6 +254,7 @@ static void hosts_told(struct opening *o, bool soon, enum lu_away away, bool dam
 		c->rq.soon = soon;
 		c->rq.damaged = damaged;
 		c->rq.away = away;
+		c->rq.last_size = o->last_size;
 		c->rq.active = opening_no_ports(o);
 		lu_change_submit(o->lu, c);
 	}

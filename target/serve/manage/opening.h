@@ -55,7 +55,8 @@ struct opening {
 	bool was_served;	   /* opening_was_served() */
 	bool soon;		   /* hosts were told that it may be there soon, or */
 	_Atomic enum lu_away away; /* opening_is_awaited() reads it without the lock */
-	uint64_t told_size;	   /* of a shared LUN, as the table has or had it */
+	uint64_t told_size;	   /* last_size, or of a shared LUN as the table has or had it */
+	_Atomic uint64_t last_size; /* opening_read_last_size() */
 	/* With LU_ELSEWHERE: of its seat. */
 	uint64_t told_epoch;
 	struct lu_active told_active;
@@ -106,6 +107,11 @@ bool opening_set_open(struct opening *o);
 bool opening_serve(struct opening *o);
 /* Compares what hosts see with what they saw last. told: as for shown_again_look(). */
 struct shown_again *opening_compare_shown(struct opening *o, uint32_t told);
+/*
+ * Reads the size that hosts are told if the LU cannot be opened. Needs its identity. May block.
+ * Not for an offline LU: a host that boots would create a multipath device, on which vgs hangs.
+ */
+void opening_read_last_size(struct opening *o);
 bool opening_is_new(const struct opening *o);
 /*
  * Another gateway had it until now: what hosts ask waits a little (proxy.h). To open it may
