@@ -73,6 +73,7 @@ ok "also of a read-only LUN" says 1 "holdfast lun adopt iso"
 set_up up
 ok "a disk that was never served is refused" refuses data 0
 ok "also for a read-only LUN" refuses iso 1
+ok "hosts still get the LUN's capacity" told 00001fff00000200 ask 0 0 "${CAPACITY}"
 ok "the log says what to do" logs "event=lun_failed .*holdfast lun adopt data"
 hf status --check
 ok "the status is critical" eval "[ $rc = 2 ] && grep -q CRITICAL '$out'"

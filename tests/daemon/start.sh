@@ -123,6 +123,19 @@ hosts fourth
 ok "hosts get no capacity of an offline disk" asked 2/04/03 3 $CAPACITY
 hosts_stop
 ok "it ends with the offline disk" finish TERM
+mkdir "$D/none/x.img"	# unlike for an absent file, the answers do not change after a minute
+shown=$(echo "$D"/state/shown-*-3)
+mv "$shown" "$D/shown"
+ln -s "${shown##*/}" "$shown"	# leads to itself
+ok "it starts although the last capacity cannot be read" start "$D/a.yaml"
+ok "state: unfit, without a capacity" soon state unmounted unfit
+hosts fifth
+ok "hosts get no capacity meanwhile" asked 2/04/03 3 $CAPACITY
+mv "$D/shown" "$shown"
+ok "they get it once it can be read" soon asked 00001fff00000200 3 $CAPACITY
+hosts_stop
+ok "it ends with the unfit disk" finish TERM
+rmdir "$D/none/x.img"
 kept=$(grep -l unmounted "$D"/state/lu-*.state)
 mv "$kept" "$D/kept"
 ln -s "${kept##*/}" "$kept"	# leads to itself, as unreadable as a bad block

@@ -254,7 +254,13 @@ static void test_caps(void)
 	w.v.not_ready = rq.soon = true;
 	lu_change(&w.v, &rq, &w.next, &w.fx);
 	CU_ASSERT(w.fx.changed && w.next.not_ready && w.next.soon);
-	w.v.not_ready = rq.soon = false;
+	rq.soon = false;
+	rq.last_size = 1 << 20;
+	lu_change(&w.v, &rq, &w.next, &w.fx);
+	CU_ASSERT(w.fx.changed && w.next.last_size == rq.last_size);
+	CU_ASSERT_EQUAL(w.next.events[UA_CAPACITY_CHANGED].seq, 0);
+	rq.last_size = 0;
+	w.v.not_ready = false;
 	/* The lock was won, and what is stored cannot be read: told apart from waiting. */
 	w.v.not_ready = rq.damaged = true;
 	lu_change(&w.v, &rq, &w.next, &w.fx);

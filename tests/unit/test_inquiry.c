@@ -123,6 +123,25 @@ static void test_capacity_10(void)
 	lu_world_fini(&w);
 }
 
+static void test_last_capacity(void)
+{
+	struct lu_world w;
+
+	lu_world_init(&w);
+	w.v.not_ready = true;
+	w.v.block_size = 4096;
+	w.v.last_size = 8 * 4096;
+	/* A size that an upgrade has handed over is newer than the stored one. */
+	w.v.caps.size = 16 * 4096;
+	CU_ASSERT_EQUAL(RUN(&w, 0x25, 0, 0, 0, 0, 0, 0, 0, 0, 0), SAM_GOOD);
+	CU_ASSERT_EQUAL(get_be32(w.in), 15);
+	w.v.caps.size = 0;
+	CU_ASSERT_EQUAL(RUN(&w, 0x25, 0, 0, 0, 0, 0, 0, 0, 0, 0), SAM_GOOD);
+	CU_ASSERT_EQUAL(get_be32(w.in), 7);
+	CU_ASSERT_EQUAL(get_be32(w.in + 4), 4096);
+	lu_world_fini(&w);
+}
+
 static void test_capacity_16(void)
 {
 	struct lu_world w;
@@ -252,6 +271,6 @@ static void test_pr_in(void)
 
 UNIT_MAIN("inquiry", UNIT(test_standard_data), UNIT(test_witness_and_single_port),
 	  UNIT(test_every_allocation_length), UNIT(test_no_lu), UNIT(test_bad_fields),
-	  UNIT(test_capacity_10), UNIT(test_capacity_16),
+	  UNIT(test_capacity_10), UNIT(test_last_capacity), UNIT(test_capacity_16),
 	  UNIT(test_request_sense_reports_and_clears), UNIT(test_inquiry_passes_an_attention),
 	  UNIT(test_stop_flushes_and_stays_ready), UNIT(test_prevent_allow), UNIT(test_pr_in))
