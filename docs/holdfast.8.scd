@@ -1262,7 +1262,8 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 The LUN still reports its write cache, because Windows asks for it only once, when it starts a disk.
 It also reports the capacity that it had last, because Linux would keep a size of 0. Except on
 gateways, an *offline* LUN reports no capacity, so that hosts that boot create no multipath device
-for it.
+for it. Nor does a LUN that has not been served under its number, or whose identity cannot be read
+because its file system hangs.
 
 *wrong_disk* (lun\_failed)
 	The path leads to another disk than before. See *BLOCK DEVICES* in *holdfastd*(8).

@@ -206,7 +206,8 @@ static bool cmd_works_unready(const struct scsi_cmd *c, const struct lu_value *v
 		return true;
 	/*
 	 * Without an answer, Linux keeps the size 0 for a path that it scans now, and I/O on that
-	 * path hangs once the LU is ready. It retries after BUSY. A gateway has the size in caps.
+	 * path hangs once the LU is ready. While `soon`, BUSY is better: Linux retries, and then
+	 * also learns whether the LU is thin. A gateway has the size in caps.
 	 */
 	if (c->op->plan == plan_read_capacity10 || c->op->plan == plan_read_capacity16)
 		return v->active.n ? v->caps.size != 0 : v->last_size && !v->soon;

@@ -109,7 +109,8 @@ bool opening_serve(struct opening *o);
 struct shown_again *opening_compare_shown(struct opening *o, uint32_t told);
 /*
  * Reads the size that hosts are told if the LU cannot be opened. Needs its identity. May block.
- * Not for an offline LU: a host that boots would create a multipath device, on which vgs hangs.
+ * Do not call it for an offline LU: a host that boots would create a multipath device, on which vgs
+ * hangs.
  */
 void opening_read_last_size(struct opening *o);
 bool opening_is_new(const struct opening *o);
