@@ -56,7 +56,8 @@ struct opening {
 	bool soon;		   /* hosts were told that it may be there soon, or */
 	_Atomic enum lu_away away; /* opening_is_awaited() reads it without the lock */
 	uint64_t told_size;	   /* last_size, or of a shared LUN as the table has or had it */
-	_Atomic uint64_t last_size; /* opening_read_last_size() */
+	/* opening_read_last_size() */
+	_Atomic uint64_t last_size;
 	/* With LU_ELSEWHERE: of its seat. */
 	uint64_t told_epoch;
 	struct lu_active told_active;
