@@ -67,18 +67,41 @@ class Alerts(Mocks):
         file = server.dir / "state/notified-mail.json"
         return "\n".join(p["text"] for p in json.loads(file.read_text())[member].values()) if file.exists() else ""
 
+    def owner_first(self):
+        return sorted(self.members(), key=lambda server: server is not self.server)
+
+    def await_reports(self, host):
+        """A gateway's report of its sessions can take longer than the short delays. If a host then seems to reach only the standby, that
+        is critical, and the mail has it in place of the host's outage. So hosts log in to the owner first, and leave it last."""
+        def sessions_seen_by(server):
+            return sum(path["initiator"] == host.initiator and path["state"] == "up" for path in server.request(cmd="host paths")["paths"])
+        self.eventually(lambda: self.assertEqual({sessions_seen_by(server) for server in self.members()}, {len(host.sessions)}))
+
     def boot(self, host):
-        def connect():
-            host.connect(*self.members())
-            self.assertEqual(len(host.sessions), len(host.cards) * len(self.members()))
-        self.eventually(connect)
+        def connect(server):
+            host.connect(server)
+            self.assertEqual([card for card in host.cards if (server, card) not in host.sessions], [])
+        for server in self.owner_first():
+            self.eventually(lambda s=server: connect(s))
+            self.await_reports(host)
         self.eventually(lambda: self.assertTrue(host.writes()))
         return host
 
-    def lasts_until_due(self, outage):
+    def unplug(self, host, network):
+        for server in reversed(self.owner_first()):
+            host.lose([(server, network)])
+            self.await_reports(host)
+
+    def log_out(self, host):
+        for server in reversed(self.owner_first()):
+            host.log_out(server)
+            self.await_reports(host)
+
+    def lasts_until_due(self, outage, on):
+        """on: any or all, for the servers that have to find it due."""
         def is_due():
-            stored = "\n".join(self.stored(server, member) for server in self.members() for member in ("unsent", "problems"))
-            self.assertRegex(stored, outage.text)
+            stored = [self.stored(server, "unsent") + "\n" + self.stored(server, "problems") for server in self.members()]
+            self.assertTrue(on(re.search(outage.text, text) for text in stored), (outage, stored))
             self.check_history(outage)
         self.outages.append(outage)
         self.eventually(is_due)
@@ -92,7 +115,7 @@ class Alerts(Mocks):
         self.eventually(lambda: self.assertTrue(host.writes(lun)))
         broken.touch()
         soon(lambda: not host.writes(lun))
-        self.lasts_until_due(Outage("lun_io_errors", f"{name}: .*hosts get errors"))
+        self.lasts_until_due(Outage("lun_io_errors", f"{name}: .*hosts get errors"), on=any)
         broken.unlink()
         host.log_out()
         self.admin.text("lun", "remove", "--force", name)
@@ -106,12 +129,12 @@ class Alerts(Mocks):
             self.admin.text("initiator", "allow", "kvm", host.name)
         cables = [(host, network) for host in map(self.boot, hosts) for network in host.cards]
         for host, network in self.random.sample(cables, len(cables)):
-            host.unplug(network)
+            self.unplug(host, network)
+        # If the first gateway missed it, the other would send it only after CLUSTER_TURN_MS, which is most of the test's guard.
         for host in hosts:
-            self.lasts_until_due(Outage("host_lost", f"{host.name}.* has lost all its paths"))
+            self.lasts_until_due(Outage("host_lost", f"{host.name}.* has lost all its paths"), on=all)
         for host in hosts:
-            host.unplugged.clear()
-            self.boot(host).log_out()
+            self.log_out(self.boot(host))
             # By the real clock it was short, so the history has an incident as well.
             self.eventually(lambda h=host: self.check_history(Outage("host_outage", f"{h.name}.* had no path")))
 

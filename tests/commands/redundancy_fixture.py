@@ -61,10 +61,11 @@ class Host:
         session.send(0, cdb, data)
         assert session.status() == 0
 
-    def log_out(self):
-        for session in self.sessions.values():
-            nexus.logout(session)
-        self.drop()
+    def log_out(self, server=None):
+        for path, session in self.sessions.items():
+            if server is None or server is path[0]:
+                nexus.logout(session)
+        self.drop(server)
 
     def unplug(self, network):
         self.unplugged.add(network)
