@@ -155,6 +155,26 @@ static void test_damaged_identity(void)
 	}
 }
 
+/* A purge that leaves a file of the LU must fail, so that the deletion is repeated. */
+static void test_purging_an_identity(void)
+{
+	static const uint8_t purged[16] = { 2 }, other_names[16] = { 3 }, other[16] = { 4 };
+	uint8_t uuid[16];
+
+	begin();
+	CU_ASSERT_EQUAL(identity_put("state", names, purged, "iqn.t/a"), 0);
+	CU_ASSERT_EQUAL(identity_put("state", other_names, other, "iqn.t/b"), 0);
+	CU_ASSERT_EQUAL(mkdir("state/lu-02000000000000000000000000000000.state", 0700), 0);
+	CU_ASSERT_EQUAL(identity_purge("state", purged), -EISDIR);
+
+	CU_ASSERT_EQUAL(system("cd state && f=$(echo *.state) && rmdir $f && touch $f"), 0);
+	CU_ASSERT_EQUAL(identity_purge("state", purged), 0);
+	CU_ASSERT_EQUAL(identity_get("state", names, uuid), -ENOENT);
+	CU_ASSERT_EQUAL(identity_get("state", purged, uuid), -ENOENT);
+	CU_ASSERT_EQUAL(identity_get("state", other_names, uuid), 0);
+	CU_ASSERT(!memcmp(uuid, other, sizeof(uuid)));
+}
+
 /* A restore waits while the state is open, and must not stop for one that is absent or damaged. */
 static void test_clearing_a_failure(void)
 {
@@ -176,10 +196,10 @@ static void test_clearing_a_failure(void)
 int main(void)
 {
 	static const struct unit_test tests[] = {
-		UNIT(test_malformed_records),  UNIT(test_records_out_of_order),
-		UNIT(test_unreadable_journal), UNIT(test_disk_of_another_server),
-		UNIT(test_disk_without_mark),  UNIT(test_damaged_identity),
-		UNIT(test_clearing_a_failure),
+		UNIT(test_malformed_records),	UNIT(test_records_out_of_order),
+		UNIT(test_unreadable_journal),	UNIT(test_disk_of_another_server),
+		UNIT(test_disk_without_mark),	UNIT(test_damaged_identity),
+		UNIT(test_purging_an_identity), UNIT(test_clearing_a_failure),
 	};
 	char dir[128], command[sizeof(dir) + 16];
 	int failed;
