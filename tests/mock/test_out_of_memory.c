@@ -112,8 +112,13 @@ static uint32_t send_cmd(struct wire *w)
 
 static bool pr_out(struct wire *w, uint8_t action, uint64_t key, uint64_t other)
 {
+	uint32_t result;
+
 	prout_set(&cmd, 0, action, TYPE_WERO, key, other, 0);
-	return !send_cmd(w);
+	result = send_cmd(w);
+	/* A conflict would mean that an earlier command got GOOD, but had no effect. */
+	CU_ASSERT(result != RES_CONFLICT);
+	return !result;
 }
 
 static struct wire *login(uint8_t isid)
