@@ -196,9 +196,18 @@ static void read_from_store(struct backend *be, const char *path)
 	munmap(locked, size);
 }
 
+static void fill_store(struct backend *be)
+{
+	for (uint64_t off = 0; off < SIZE; off += MIB) {
+		suite_fill(buf[0], off, MIB, 1);
+		CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, off, MIB, buf[0]), 0);
+	}
+	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
+}
+
 static void medium_run(const struct medium *m)
 {
-	char path[200], err[256], *data = suite_buf(MIB);
+	char path[200], err[256];
 	struct backend_options o = { .type = "file", .path = path, .block_size = 512, .name = "a" };
 	struct backend *be;
 
@@ -206,16 +215,11 @@ static void medium_run(const struct medium *m)
 	o.size = m->device ? 0 : SIZE;
 	if (backend_open(&o, &be, err, sizeof(err)))
 		abort();
-	for (uint64_t off = 0; off < SIZE; off += MIB) {
-		suite_fill(data, off, MIB, 1);
-		CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, off, MIB, data), 0);
-	}
-	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
+	fill_store(be);
 	read_from_store(be, path);
 	backend_close(be);
 	if (!m->device)
 		unlink(path);
-	free(data);
 }
 
 #define TEST_ON(medium)                                                     \
@@ -230,6 +234,55 @@ static void medium_run(const struct medium *m)
 TEST_ON(ext4)
 TEST_ON(xfs)
 TEST_ON(loop512)
+
+/* Reads a page of each MiB of an uncached file. Returns what the process had read before. */
+static uint64_t read_scattered(struct backend *be, const char *path)
+{
+	const int fd = open(path, O_RDONLY);
+	uint64_t before;
+
+	if (fd < 0 || posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED))
+		abort();
+	close(fd);
+	before = read_bytes("/proc/self/io");
+	for (uint64_t off = 0; off < SIZE; off += MIB)
+		CU_ASSERT_EQUAL(suite_io(be, IO_READ, off, 4096, buf[0]), 0);
+	return before;
+}
+
+/* Reading ahead after every miss suits a witness, but would multiply a data disk's random reads. */
+static void test_only_a_witness_reads_ahead_of_random_reads(void)
+{
+	enum { WITH_READ_AHEAD = SIZE / MIB * 16384, HANG_MS = 60000 };
+	const struct medium *m = media_find("ext4");
+	char path[200], err[256];
+	struct backend_options o = {
+		.type = "file", .path = path, .block_size = 512, .name = "a", .size = SIZE
+	};
+	struct backend *be;
+	uint64_t before;
+
+	if (m->why[0])
+		SUITE_SKIP(m->why);
+	if (access("/proc/self/io", R_OK))
+		SUITE_SKIP("this kernel does not count who reads");
+	snprintf(path, sizeof(path), "%s/lun.img", m->path);
+	CU_ASSERT_EQUAL_FATAL(backend_open(&o, &be, err, sizeof(err)), 0);
+	fill_store(be);
+	before = read_scattered(be, path);
+	backend_close(be);
+	CU_ASSERT(read_bytes("/proc/self/io") - before < WITH_READ_AHEAD);
+
+	o.prompt = true;
+	CU_ASSERT_EQUAL_FATAL(backend_open(&o, &be, err, sizeof(err)), 0);
+	before = read_scattered(be, path);
+	for (unsigned ms = 0; read_bytes("/proc/self/io") - before < WITH_READ_AHEAD; ms++) {
+		CU_ASSERT_FATAL(ms < HANG_MS);
+		usleep(1000);
+	}
+	backend_close(be);
+	unlink(path);
+}
 
 /* Checks that reactors leave a cached file to the workers, if this user has opened it. */
 static void check_workers_read(const struct medium *m, uid_t user)
@@ -294,6 +347,7 @@ int main(int argc, char **argv)
 		UNIT(test_ext4),
 		UNIT(test_xfs),
 		UNIT(test_loop512),
+		UNIT(test_only_a_witness_reads_ahead_of_random_reads),
 		UNIT(test_other_file_system),
 		UNIT(test_file_of_another_user),
 		UNIT(test_without_cachestat),
