@@ -3,12 +3,15 @@
 import fcntl
 import json
 import os
+import pathlib
 import shutil
+import signal
 import struct
 import subprocess
 
 from backup_fixture import BLOCK, DAY, FIRST_NIGHT, HOUR, M, PAGE, BackupTest, OnDevice, OnImage, frame, pages_of, run
 from command import HANG_S, IQN, PROGRAMS, main, soon
+from fixture import children
 from service import SECOND_PORT, STORED
 
 ONLY_LAST = "keep_daily=0", "keep_weekly=0"
@@ -639,6 +642,16 @@ class Schedule(BackupTest):
         self.text("job", "cancel", str(self.request(cmd="job list")["jobs"][0]["job"]))
         self.assertEqual((self.job()["state"], self.job()["next"]), ("failed", "2027-01-05T01:00:00.000Z"))
         self.assertEqual(self.request(cmd="snapshot list")["luns"][0]["snapshots"], [])
+
+    def test_a_cancelled_run_kills_a_receiver_that_hangs(self):
+        self.begin_slow_run()
+        [receiver] = [pid for pid in children(self.daemon.process.pid)
+                      if b"backup\0serve" in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes()]
+        os.kill(receiver, signal.SIGSTOP)
+        self.text("job", "cancel", str(self.request(cmd="job list")["jobs"][0]["job"]))
+        soon(lambda: receiver not in children(self.daemon.process.pid))
+        self.backup()
+        self.assert_all_good()
 
 
 class Protocol(WithVersion):
