@@ -102,6 +102,16 @@ class Survivors(RecoverTest):
         self.recover(self.data, "disk=keep", "second=keep", RESTARTED)
         self.assertEqual((self.values(), self.same_wwids()), ([2, 2, 2], list(NUMBERS)))
 
+    def test_a_directory_that_everybody_can_use_keeps_its_owner(self):
+        self.lose()
+        os.chown(self.data, 0, 0)
+        self.data.chmod(0o1777)
+        (self.data / "foreign").touch()
+        self.recover(self.to, RESTARTED)
+        self.assertEqual([path.stat().st_uid for path in (self.data, self.data / "foreign", *self.copies(self.data))], [0, 0, NOBODY])
+        self.await_copy(lambda copy: copy["recovered"])
+        self.assertEqual(self.values(), [2, 2, 2])
+
     def test_no_empty_disk_without_its_file_system(self):
         self.text("lun", "offline", "--force", "disk")
         self.lose("backups")
@@ -362,6 +372,11 @@ class Backups(RecoverTest):
         (old / "disk.img").rename(self.data / "disk.img")
         self.assertIn("not overwritten", self.attempt(self.to, RESTARTED).err)
         self.assertEqual(self.values(), [None, 1, 1])
+        (self.data / "disk.img").unlink()
+        (self.data / "disk.img").symlink_to(device := self.device("other"))
+        device.write_bytes(b"\5" * M)
+        self.assertIn("not overwritten", self.attempt(self.to, RESTARTED).err)
+        self.assertEqual(device.read_bytes(), b"\5" * M)
         (self.data / "disk.img").unlink()
         image.write_bytes(good)
         self.text("backup", "verify", self.to)
