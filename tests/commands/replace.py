@@ -105,6 +105,13 @@ class Files(ReplaceTest):
         added = self.holdfast("lun", "add", "kvm", "new", "path=/dev/shm/new.img", "size=1M")
         self.assertIn("LUN new will be in memory", added.out + added.err)
 
+    def test_a_file_that_has_grown_offline_moves_whole(self):
+        self.text("lun", "offline", "--force", "second")
+        with open(self.data / "second.img", "ab") as file:
+            file.write(b"\7" * (1 << 20))
+        self.assertEqual(self.recover(f"second={self.data}/moved.img"), "moved")
+        self.assertTrue((self.data / "moved.img").read_bytes() == (self.data / "second.img").read_bytes())
+
     def test_the_restore_finds_damage(self):
         self.text("backup", "run", "job")
         self.restart_without("disk.img")
