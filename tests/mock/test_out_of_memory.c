@@ -17,10 +17,11 @@
 #include "tests/mock/alloc.h"
 #include "tests/pr/prcmd.h"
 
-enum { KEY_A = 0xa, KEY_B = 0xb, BLOCKS = 4, PERIODIC_MS = 600 };
+enum { BLOCKS = 4, PERIODIC_MS = 600 };
 
 static struct alloc_faults *faults;
 static bool gateway;
+static bool spare_start; /* no allocation fails before hosts have used the daemon once */
 static unsigned runs;
 
 static void shell(const char *command)
@@ -131,11 +132,13 @@ static struct wire *login(uint8_t isid)
 static bool fence(struct wire *a, struct wire *b)
 {
 	static uint8_t data[BLOCK];
+	static uint64_t keys; /* each is new, so that a lost registration shows */
+	const uint64_t key_a = ++keys, key_b = ++keys;
 	uint32_t result;
 
-	if (!pr_out(a, PR_REGISTER_AND_IGNORE, 0, KEY_A) ||
-	    !pr_out(b, PR_REGISTER_AND_IGNORE, 0, KEY_B) ||
-	    !pr_out(a, PR_PREEMPT_AND_ABORT, KEY_A, KEY_B) || !pr_out(a, PR_RESERVE, KEY_A, 0))
+	if (!pr_out(a, PR_REGISTER_AND_IGNORE, 0, key_a) ||
+	    !pr_out(b, PR_REGISTER_AND_IGNORE, 0, key_b) ||
+	    !pr_out(a, PR_PREEMPT_AND_ABORT, key_a, key_b) || !pr_out(a, PR_RESERVE, key_a, 0))
 		return false;
 	io_write(&cmd.io, 0, 0, 1, data);
 	result = send_cmd(b);
@@ -197,9 +200,13 @@ static bool run(void)
 {
 	bool works;
 
-	faults->armed = true;
+	faults->armed = !spare_start;
 	if (!start())
-		return !faults->armed && (exited(1) || exited(ALLOC_EXIT));
+		return !spare_start && !faults->armed && (exited(1) || exited(ALLOC_EXIT));
+	if (spare_start) {
+		CU_ASSERT_FATAL(use());
+		faults->armed = true;
+	}
 	works = use();
 	if (!works && faults->armed)
 		return false;
@@ -248,6 +255,15 @@ static void test_server(void)
 	each_site();
 }
 
+/* A site that the start reaches, too, has other consequences once hosts wait for an answer. */
+static void test_server_after_its_start(void)
+{
+	faults->nfailed = 0;
+	spare_start = true;
+	each_site();
+	spare_start = false;
+}
+
 static void test_gateway(void)
 {
 	gateway = true;
@@ -256,4 +272,4 @@ static void test_gateway(void)
 	each_site();
 }
 
-UNIT_MAIN("out of memory", UNIT(test_server), UNIT(test_gateway))
+UNIT_MAIN("out of memory", UNIT(test_server), UNIT(test_server_after_its_start), UNIT(test_gateway))
