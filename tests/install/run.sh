@@ -20,9 +20,9 @@ for f in usr/sbin/holdfastd usr/bin/holdfast usr/bin/holdfast-doctor usr/lib/hol
 	usr/lib/udev/rules.d/64-holdfast-served.rules usr/lib/systemd/system/holdfast-{drives.service,groups.service,groups.timer} \
 	usr/lib/udev/rules.d/69-holdfast-thin.rules usr/lib/sysusers.d/holdfast.conf usr/sbin/holdfast-api usr/share/man/man8/holdfast-api.8 usr/lib/systemd/system/holdfast-api.service \
 	usr/share/man/man8/holdfast.8 usr/share/man/man7/holdfast-control.7 usr/lib/ocf/resource.d/holdfast/{monitor,server} usr/lib/systemd/system/holdfast.service \
-	$(cd conf && ls pair/*.py pair/fence-peer | sed 's|^|usr/lib/holdfast/|') \
+	$(printf '%s\n' target/tools/pair/{*.py,fence-peer} | sed 's|^target/tools|usr/lib/holdfast|') \
 	usr/share/holdfast/{Backup-Csv.ps1,sg_persist/{run.sh,expected}} usr/share/bash-completion/completions/holdfast usr/share/zsh/vendor-completions/_holdfast \
-	$(cd conf && ls api/* examples/*.yaml monitoring/* | sed 's|^|usr/share/doc/holdfast/|') \
+	$(printf '%s\n' conf/{api/*,examples/*.yaml,monitoring/*} | sed 's|^conf|usr/share/doc/holdfast|') \
 	usr/share/doc/holdfast/docs/README.md $(grep -o ']([a-z-]*\.md)' docs/README.md | sed 's|](\(.*\))|usr/share/doc/holdfast/docs/\1|'); do
 	is "$f is installed" test -s "$tmp/root/$f"
 done
