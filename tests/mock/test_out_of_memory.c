@@ -204,7 +204,7 @@ static bool run(void)
 	if (!start())
 		return !spare_start && !faults->armed && (exited(1) || exited(ALLOC_EXIT));
 	if (spare_start) {
-		CU_ASSERT_FATAL(use());
+		CU_ASSERT_FATAL(use() && reload(false));
 		faults->armed = true;
 	}
 	works = use();

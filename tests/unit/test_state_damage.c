@@ -163,6 +163,7 @@ static void test_purging_an_identity(void)
 
 	begin();
 	CU_ASSERT_EQUAL(identity_put("state", names, purged, "iqn.t/a"), 0);
+	CU_ASSERT_EQUAL(identity_retire("state", names, "iqn.t/a", 0), 0);
 	CU_ASSERT_EQUAL(identity_put("state", other_names, other, "iqn.t/b"), 0);
 	CU_ASSERT_EQUAL(mkdir("state/lu-02000000000000000000000000000000.state", 0700), 0);
 	CU_ASSERT_EQUAL(identity_purge("state", purged), -EISDIR);
