@@ -21,7 +21,7 @@ enum { BLOCKS = 4, PERIODIC_MS = 600 };
 
 static struct alloc_faults *faults;
 static bool gateway;
-static bool spare_start; /* no allocation fails before hosts have used the daemon once */
+static bool spare_start; /* no allocation fails before a host has used the LUN */
 static unsigned runs;
 
 static void shell(const char *command)
@@ -204,7 +204,9 @@ static bool run(void)
 	if (!start())
 		return !spare_start && !faults->armed && (exited(1) || exited(ALLOC_EXIT));
 	if (spare_start) {
-		CU_ASSERT_FATAL(use() && reload(false));
+		struct wire *first = login(3);
+
+		CU_ASSERT_FATAL(first && write_and_read(first));
 		faults->armed = true;
 	}
 	works = use();
