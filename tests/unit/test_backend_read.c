@@ -126,14 +126,22 @@ static void read_many(struct backend *be, unsigned n, uint64_t off, uint64_t len
 	}
 }
 
-/* Nothing of it is in the cache but for some parts of all sizes. */
-static void cache_partly(const char *path)
+/* Drops the file from the cache. The descriptor that it returns does not read ahead. */
+static int open_uncached(const char *path)
 {
 	int fd = open(path, O_RDONLY);
 
 	if (fd < 0 || fdatasync(fd) || posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) ||
 	    posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM))
 		abort();
+	return fd;
+}
+
+/* Nothing of it is in the cache but for some parts of all sizes. */
+static void cache_partly(const char *path)
+{
+	int fd = open_uncached(path);
+
 	for (unsigned i = 0; i < 60; i++) {
 		size_t len = 4096u << unit_draw() % 9;
 
@@ -222,28 +230,25 @@ static void medium_run(const struct medium *m)
 		unlink(path);
 }
 
-#define TEST_ON(medium)                                                     \
-	static void test_##medium(void)                                     \
+#define TEST_ON(medium, name, run)                                          \
+	static void name(void)                                              \
 	{                                                                   \
 		if (media_find(#medium)->why[0])                            \
 			SUITE_SKIP(media_find(#medium)->why);               \
 		if (access("/proc/self/io", R_OK))                          \
 			SUITE_SKIP("this kernel does not count who reads"); \
-		medium_run(media_find(#medium));                            \
+		run(media_find(#medium));                                   \
 	}
-TEST_ON(ext4)
-TEST_ON(xfs)
-TEST_ON(loop512)
+TEST_ON(ext4, test_ext4, medium_run)
+TEST_ON(xfs, test_xfs, medium_run)
+TEST_ON(loop512, test_loop512, medium_run)
 
 /* Reads a page of each MiB of an uncached file. Returns what the process had read before. */
 static uint64_t read_scattered(struct backend *be, const char *path)
 {
-	const int fd = open(path, O_RDONLY);
 	uint64_t before;
 
-	if (fd < 0 || posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED))
-		abort();
-	close(fd);
+	close(open_uncached(path));
 	before = read_bytes("/proc/self/io");
 	for (uint64_t off = 0; off < SIZE; off += MIB)
 		CU_ASSERT_EQUAL(suite_io(be, IO_READ, off, 4096, buf[0]), 0);
@@ -251,10 +256,9 @@ static uint64_t read_scattered(struct backend *be, const char *path)
 }
 
 /* Reading ahead after every miss suits a witness, but would multiply a data disk's random reads. */
-static void test_only_a_witness_reads_ahead_of_random_reads(void)
+static void check_read_ahead(const struct medium *m)
 {
-	enum { WITH_READ_AHEAD = SIZE / MIB * 16384, HANG_MS = 60000 };
-	const struct medium *m = media_find("ext4");
+	enum { WITH_READ_AHEAD = SIZE / MIB * 16384 };
 	char path[200], err[256];
 	struct backend_options o = {
 		.type = "file", .path = path, .block_size = 512, .name = "a", .size = SIZE
@@ -262,10 +266,6 @@ static void test_only_a_witness_reads_ahead_of_random_reads(void)
 	struct backend *be;
 	uint64_t before;
 
-	if (m->why[0])
-		SUITE_SKIP(m->why);
-	if (access("/proc/self/io", R_OK))
-		SUITE_SKIP("this kernel does not count who reads");
 	snprintf(path, sizeof(path), "%s/lun.img", m->path);
 	CU_ASSERT_EQUAL_FATAL(backend_open(&o, &be, err, sizeof(err)), 0);
 	fill_store(be);
@@ -276,13 +276,11 @@ static void test_only_a_witness_reads_ahead_of_random_reads(void)
 	o.prompt = true;
 	CU_ASSERT_EQUAL_FATAL(backend_open(&o, &be, err, sizeof(err)), 0);
 	before = read_scattered(be, path);
-	for (unsigned ms = 0; read_bytes("/proc/self/io") - before < WITH_READ_AHEAD; ms++) {
-		CU_ASSERT_FATAL(ms < HANG_MS);
-		usleep(1000);
-	}
+	CU_ASSERT(UNIT_AWAIT(read_bytes("/proc/self/io") - before >= WITH_READ_AHEAD));
 	backend_close(be);
 	unlink(path);
 }
+TEST_ON(ext4, test_only_a_witness_reads_ahead_of_random_reads, check_read_ahead)
 
 /* Checks that reactors leave a cached file to the workers, if this user has opened it. */
 static void check_workers_read(const struct medium *m, uid_t user)
