@@ -21,7 +21,7 @@ enum { BLOCKS = 4, PERIODIC_MS = 600 };
 
 static struct alloc_faults *faults;
 static bool gateway;
-static bool spare_start; /* no allocation fails before a host has used the LUN */
+static bool arm_after_start; /* no allocation fails before a host has used the LUN */
 static unsigned runs;
 
 static void shell(const char *command)
@@ -200,10 +200,10 @@ static bool run(void)
 {
 	bool works;
 
-	faults->armed = !spare_start;
+	faults->armed = !arm_after_start;
 	if (!start())
-		return !spare_start && !faults->armed && (exited(1) || exited(ALLOC_EXIT));
-	if (spare_start) {
+		return !arm_after_start && !faults->armed && (exited(1) || exited(ALLOC_EXIT));
+	if (arm_after_start) {
 		struct wire *first = login(3);
 
 		CU_ASSERT_FATAL(first && write_and_read(first));
@@ -261,9 +261,9 @@ static void test_server(void)
 static void test_server_after_its_start(void)
 {
 	faults->nfailed = 0;
-	spare_start = true;
+	arm_after_start = true;
 	each_site();
-	spare_start = false;
+	arm_after_start = false;
 }
 
 static void test_gateway(void)
