@@ -1184,9 +1184,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 *upgrade*
 	Replaces the running daemon by the installed program and applies the configuration file,
 	without closing a connection. *--dry-run* only checks the new program. It is refused during a
-	rollback, and after a move was interrupted at its switch. A return to 0.8.0 needs *--force* while
-	a host has an outdated device, a restored LUN waits offline, a LUN has snapshots of a labelled
-	drive, or the disks of an API token are in several directories. See _docs/upgrade.md_.
+	rollback, and after a move was interrupted at its switch. See _docs/upgrade.md_.
 
 # WHAT A CHANGE DOES TO HOSTS
 

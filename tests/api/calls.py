@@ -9,7 +9,6 @@ import os
 import pathlib
 import re
 import resource
-import shutil
 import string
 import sys
 import threading
@@ -371,26 +370,6 @@ class Calls(Fixture):
         self.token = self.store_token_with_two_directories()
         self.create("e")
         self.assertEqual((self.names(), len(list(self.dir.glob("new/*.img")))), (["d", "e"], 1))
-
-    def test_a_return_that_would_hide_disks(self):
-        """The installed program answers its check as 0.8.0 does."""
-        program, line = pathlib.Path(shutil.copy(self.daemon.command[0], self.dir)), b"knows the other directories of tokens"
-        self.daemon.kill()
-        self.daemon.command = program, *self.daemon.command[1:]
-        self.daemon.start()
-        self.await_luns()
-        self.store_token_with_two_directories()
-        self.create("d")
-        self.cli("upgrade", "--dry-run")
-        code = program.read_bytes()
-        program.unlink()
-        program.write_bytes(code.replace(line, line.upper()))
-        program.chmod(0o755)
-        with self.assertRaisesRegex(AssertionError, "the client of token stored would lose LUN"):
-            self.cli("upgrade", "--dry-run")
-        self.cli("upgrade", "--dry-run", "--force")
-        self.gives(200, "deleteDisk", disk="d")
-        self.cli("upgrade", "--dry-run")
 
     def test_store_cannot_grow(self):
         disk = self.create("d")

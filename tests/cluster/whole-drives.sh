@@ -132,13 +132,6 @@ on_server 'systemctl stop holdfast
 	udevadm settle
 	[ "$(ls /run/lvm/vgs_online) $(volumes) $(arrays) $(type_of $(drive 1)-part1)" = "own own-data 1 holdfast" ]'
 
-say "a drive that 0.7.0 has hidden stays hidden"
-on_server 'mv /run/holdfast-protect /tmp
-	udevadm trigger $(drive 0) $(drive 1)-part1
-	udevadm settle
-	[ "$(type_of $(drive 0)) $(type_of $(drive 1)-part1)" = "holdfast holdfast" ]
-	mv /tmp/holdfast-protect /run'
-
 say "a boot activates a volume group slowly: thin_check keeps a volume open for longer than dmsetup retries"
 on_server 'systemctl stop holdfast-drives
 	lvchange -ay vms/data
@@ -173,8 +166,7 @@ say "an upgrade protects the LUNs of 0.6.0, and frees a locked one"
 on_server 'rm /etc/udev/rules.d/64-holdfast-*
 	systemctl start holdfast
 	wait_for serves 4
-	/var/lib/dpkg/info/holdfast.prerm upgrade
-	fails systemctl is-active holdfast-groups.timer
+	systemctl stop holdfast-groups.timer
 	/var/lib/dpkg/info/holdfast.postinst configure 0.6.0
 	systemctl is-active holdfast-groups.timer
 	[ $(marks) = 4 ]

@@ -3,10 +3,8 @@
 import json
 import os
 import pwd
-import socket
-import threading
 
-from command import HANG_S, IQN, TARGET, CommandTest, main, soon
+from command import IQN, TARGET, CommandTest, main, soon
 
 SECRET = "do-not-show"
 
@@ -90,23 +88,6 @@ notifications: {{user: {SECRET}{n}, password: {SECRET}{n}, webhook: "http://127.
         self.edit("iops: 30", "iops: 40")
         self.request(cmd="reload")
         soon(lambda: self.changes()[-1] == "host a: change: iops from 30 to 40")
-
-    def test_a_daemon_that_knows_no_author(self):
-        """As that of 0.8.0, which still runs after a postponed upgrade."""
-        listener = self.enterContext(socket.create_server(str(self.dir / "old.sock"), family=socket.AF_UNIX))
-        listener.settimeout(HANG_S)
-
-        def serve():
-            for _ in range(2):
-                with listener.accept()[0] as client, client.makefile("rb") as lines:
-                    request = json.loads(lines.readline())
-                    answer = {"ok": False, "code": "bad_request", "error": 'reload takes no "by"'}
-                    client.sendall(json.dumps(answer if "by" in request else self.answer(**request)).encode() + b"\n")
-
-        threading.Thread(target=serve, daemon=True).start()
-        self.edit("{name: a, ", "{name: a, iops: 10, ")
-        self.assertEqual(self.bare("--socket", self.dir / "old.sock", "reload").status, 0)
-        soon(lambda: self.changes() == ["host a: change: iops from none to 10"])
 
 
 if __name__ == "__main__":

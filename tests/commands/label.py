@@ -390,7 +390,6 @@ class Moving(LabelTest):
         os.truncate(self.data / "second.img", M)
         move = f"second={self.first}"
         self.assertIn("--accept-data-loss", self.attempt("--plan", self.plan(move)["id"], move).err)
-        self.assertRegex(self.config.read_text(), r'data_offset: "?0')  # 0.8.0 must not complete it
 
     def test_a_backup_fills_the_copy(self):
         self.interrupt()

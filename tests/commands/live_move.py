@@ -612,10 +612,9 @@ class Offered(LiveTest):
         self.text("job", "cancel", str(self.jobs()[0]["job"]))
         soon(lambda: not self.jobs())
         self.write_once(9)
-        record = self.store_record()  # as 0.8.0 would leave it
         self.text("upgrade")
         self.await_luns()
-        self.assertFalse(record.exists())
+        self.assert_unmoved()
 
     def test_a_copy_that_lacks_a_write_is_never_served(self):
         injector = self.inject_into_daemon()

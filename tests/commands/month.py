@@ -11,7 +11,7 @@ from command import PROGRAMS, CommandTest, main
 from month_fixture import DAYS, Month
 from month_rules import beyond_limits, explained, regressions
 
-PREVIOUS_RELEASE, PREVIOUS_COMMIT = "0.8.0", "218a92e6"
+PREVIOUS_RELEASE, PREVIOUS_COMMIT = "0.9.0", "eec9be28"
 # The counts that are known to exceed their limits in that release, and still do after an upgrade.
 INHERITED_FAULTS = set()
 HALVES = DAYS[:len(DAYS) // 2], DAYS[len(DAYS) // 2:]

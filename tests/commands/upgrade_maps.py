@@ -1,19 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """An upgrade keeps the changed blocks of LUNs, in the same memory, and survives a record that is too long."""
 import pathlib
-import shutil
 import signal
 
-from command import HANG_S, PROGRAMS, CommandTest, main
+from command import HANG_S, CommandTest, main
 
 BLOCK = 64 << 10
 
 
-class Maps(CommandTest):
-    def make_daemon(self, environment=()):
-        self.DAEMON = shutil.copy(PROGRAMS / "holdfastd", self.dir)
-        super().make_daemon(environment)
-
+class ChangedDisk(CommandTest):
     def change(self, block):
         hosts = self.hosts()
         hosts.does("fill", hosts.login("a"), {"lun": 0}, block * BLOCK // 512, BLOCK, block)
@@ -36,14 +31,16 @@ class Maps(CommandTest):
         self.text("snapshot", "create", "disk", "one")
         self.change(3)
 
-    def check_upgrades(self):
+    def check_upgrades(self, shared=1):
         before = self.maps()
         for block in 5, 7:
             self.text("upgrade")
             self.change(block)
-        self.assertEqual((len(before), self.maps()), (1, before))
+        self.assertEqual((len(before), self.maps()), (shared, before))
         self.assertEqual(self.sent_blocks(), [3, 5, 7])
 
+
+class Maps(ChangedDisk):
     def test_the_map_of_a_new_snapshot(self):
         self.check_upgrades()
 
@@ -53,17 +50,15 @@ class Maps(CommandTest):
         self.start_daemon()
         self.check_upgrades()
 
-    def test_a_program_that_takes_no_descriptors(self):
-        """Its check answers as that of 0.8.0, so it gets the map in the record, as it does from 0.8.0."""
-        program, line = pathlib.Path(self.DAEMON), b"takes change maps by descriptor"
-        code, before = program.read_bytes(), self.maps()
-        program.unlink()
-        program.write_bytes(code.replace(line, line.upper()))
-        program.chmod(0o755)
-        self.text("upgrade")
-        self.assertNotIn(self.maps(), (before, []))
-        self.change(5)
-        self.assertEqual(self.sent_blocks(), [3, 5])
+
+class CopiedMaps(ChangedDisk):
+    DAEMON = "tests/daemon/holdfastd-steps"
+
+    def make_daemon(self, environment=()):
+        super().make_daemon(["UPGRADE_PRIVATE_MAPS=1"])
+
+    def test_a_map_without_a_descriptor(self):
+        self.check_upgrades(shared=0)
 
 
 class FullRecord(CommandTest):

@@ -82,10 +82,6 @@ set_up test "$rc" = 0
 good fill 0 0 8 4096 1
 good populate 0 0 8
 
-# The new program answers its check as 0.8.0 does, so the record has the change map.
-sed 's/takes change maps by descriptor/\U&/' "$D/holdfastd" > "$D/next"
-chmod +x "$D/next"
-mv "$D/next" "$D/holdfastd"
 touch "$D/steps/program_exec"
 "$D/holdfast" --socket "$S" upgrade > "$D/client" 2>&1 &
 client=$!

@@ -18,9 +18,6 @@ session 1 a && session 2 a
 rounds 2 2 && gateway_freeze 2 && rounds 1 2 && beat_of 2
 ok "a message with a wrong token is dropped" forwarded empty 999 "${beat}" 0x11
 TOKEN='' ok "and so is one without a token" forwarded empty 999 "${beat}" 0x11
-token_line $((beat - 1))
-TOKEN='' ok "unless a gateway has gone back to 0.8.0" forwarded "status 00" 1000 "${beat}" 0x11
-ok "whose old token is no longer valid" forwarded empty 999 "${beat}" 0x11
 token_line "${beat}"
 ok "a change is executed" forwarded "status 00" 1001 "${beat}" 0x11
 ok "and a second one" forwarded "status 00" 1002 "${beat}" 0x22
@@ -35,8 +32,6 @@ ok "but not a retry after the next heartbeat" forwarded "status 00" 1003 $((beat
 tick && tick && tick
 ok "a change that is 2.7 s old is refused" forwarded refused 1004 "${beat}" 0x44
 ok "and not executed" has_keys 0 0x33
-token_line $((beat - 1))
-TOKEN='' ok "a dead gateway of 0.8.0 admits no message without a token" forwarded empty 1005 "${beat}" 0x44
 
 # Gateway 2 cannot know whether the owner has executed the change.
 gateways[2]=${frozen}

@@ -9,7 +9,7 @@
  *	 "nexuses": {TARGET: {INITIATOR: ["ISID,GROUP", ...]}},
  *	 "silent": {TARGET: {INITIATOR: [GROUP, ...]}}, "ping_s": SECONDS}
  *
- * An ISID has 12 hexadecimal digits in lower case. Version 0.8.0 has no "silent" or "ping_s".
+ * An ISID has 12 hexadecimal digits in lower case.
  *
  * The announcement ses.NAME (announce.h) is "-" at first, and then a new random word after each
  * write. The heartbeat carries only that; a separate thread writes and reads the reports.

@@ -10,7 +10,6 @@
 #include "target/runtime/log/log.h"
 #include "target/serve/manage/handover_entry.h"
 #include "target/serve/manage/opening.h"
-#include "target/state/successor.h"
 
 /* LUs that lus_wait_restored() waits for: [0] all, [1] witnesses. */
 static struct awaited {
@@ -114,9 +113,6 @@ int opening_inherit_state(struct opening *o, char *err, size_t errlen)
 	o->img = h->img;
 	if (!o->known_as)
 		opening_set_identity(o, h->uuid);
-	/* Version 0.8.0 serves the old disk without ending that record. */
-	if (tie.path && successor_forget(tie.state_dir, h->uuid))
-		log_warn("event=successor_not_removed lun=%s", o->l->name);
 	backend_use(o->be);
 	return 0;
 }

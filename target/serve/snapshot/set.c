@@ -403,7 +403,6 @@ static void count(struct snapshot_set *s, uint64_t number, const struct snapshot
 	}
 	s->list_counted = number;
 	sum->count = 0;
-	sum->labelled = 0;
 	sum->newest = 0;
 	sum->used = 0;
 	sum->largest = 0;
@@ -415,7 +414,6 @@ static void count(struct snapshot_set *s, uint64_t number, const struct snapshot
 		if (i->state != SNAPSHOT_COMPLETE)
 			continue;
 		sum->count++;
-		sum->labelled += i->data_offset != 0;
 		sum->newest = i->time;
 		sum->used += i->used;
 		sum->largest = max_u64(i->size, sum->largest);

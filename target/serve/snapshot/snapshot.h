@@ -79,7 +79,6 @@ struct snapshot_info {
 /* For the status, the metrics and the page. */
 struct snapshot_summary {
 	unsigned count;		  /* complete snapshots */
-	unsigned labelled;	  /* those of them that have a data_offset */
 	bool running;		  /* a job uses the set */
 	bool rolling_back;	  /* that job is a rollback, which closing the LU would cancel */
 	int64_t newest;		  /* time of the newest complete one; 0: none */

@@ -20,8 +20,8 @@
  * 5. The new storage gets a new tie (state/tie.h), so that the old one is refused if it returns.
  *
  * The stored plan has format 1 of recover.h. It also has "cloning", and the members that
- * holdfast(8) describes for this command. Version 0.7.0 has no LUN with the fate "moved", and
- * ignores one. Such a LUN's key `cloning` begins with CONFIG_MOVING instead. It also has:
+ * holdfast(8) describes for this command. The key `cloning` of a LUN with the fate "moved" begins
+ * with CONFIG_MOVING instead. Such a LUN also has:
  *
  *	was_online	it was served when the plan was made
  *	inode		of the file that is copied; 0 for a device
@@ -30,8 +30,7 @@
  *	copy_inode	with "stays_online": of the complete file, before it gets its name
  *	filled		the copy is durable, and so is the older data in its unreadable ranges
  *
- * With a LUN's "data_offset", its new device gets a label. Version 0.8.0 ignores that member, so
- * such a LUN has the key data_offset from step 2 on, if only with 0, which 0.8.0 refuses.
+ * With a LUN's "data_offset", its new device gets a label.
  *
  * Threading and errors are as in recover.h.
  */

@@ -21,16 +21,6 @@ static bool set_key(struct txn *t, const char *lun, const char *key, const char 
 			    1);
 }
 
-/* A move to a labelled device begins with a key that 0.8.0 refuses: see replace.h. */
-static bool edit_move_begins(struct txn *t, const struct replace_disk *d)
-{
-	struct txn_lun l;
-
-	if (!d->data_offset || !txn_find_lun(t, d->name, &l) || txn_text(t, l.map, "data_offset"))
-		return !t->error.kind;
-	return set_key(t, d->name, "data_offset", "0");
-}
-
 static bool edit_uuid(struct txn *t, const struct replace_disk *d)
 {
 	return set_key(t, d->name, "uuid", json_get_text(d->item, "uuid"));
@@ -40,7 +30,7 @@ static bool edit_disk_offline(struct txn *t, void *disk)
 {
 	const struct replace_disk *d = disk;
 
-	return edit_uuid(t, d) && edit_move_begins(t, d) && txn_fill_mark(t, d->name, d->cloning);
+	return edit_uuid(t, d) && txn_fill_mark(t, d->name, d->cloning);
 }
 
 static bool edit_offline(struct txn *t, void *replacement)
