@@ -24,7 +24,6 @@
 #define TARGET_STATE_OUTDATED_FILE_H
 
 #include "scsi/nexus.h"
-#include "target/runtime/base/must_use.h"
 
 struct outdated_place {
 	const char *dir;
@@ -41,14 +40,15 @@ struct outdated_list {
 };
 
 /* Durably notes that the data is about to be replaced. */
-MUST_USE int replaced_note(const struct outdated_place *p);
-MUST_USE int replaced_lookup(const struct outdated_place *p); /* -ENOENT: it was not */
-MUST_USE int replaced_forget(const struct outdated_place *p);
+[[nodiscard]] int replaced_note(const struct outdated_place *p);
+[[nodiscard]] int replaced_lookup(const struct outdated_place *p); /* -ENOENT: it was not */
+[[nodiscard]] int replaced_forget(const struct outdated_place *p);
 
 /* No file is an empty list. -EBADMSG: it is damaged. After an error *l is empty. */
-MUST_USE int outdated_list_load(const struct outdated_place *p, struct outdated_list *l);
+[[nodiscard]] int outdated_list_load(const struct outdated_place *p, struct outdated_list *l);
 /* Durable. An empty list removes the file. */
-MUST_USE int outdated_list_store(const struct outdated_place *p, const struct outdated_list *l);
+[[nodiscard]] int outdated_list_store(const struct outdated_place *p,
+				      const struct outdated_list *l);
 /* False: out of memory. Does not block. */
 bool outdated_list_add(struct outdated_list *l, const struct outdated_device *d);
 

@@ -16,22 +16,21 @@
 #ifndef TARGET_STATE_SUCCESSOR_H
 #define TARGET_STATE_SUCCESSOR_H
 
-#include "target/runtime/base/must_use.h"
 #include "target/state/mark.h"
 
 /*
  * Marks the copy at path durably. The caller sets m->uuid and m->lun, and gets the rest. The copy
  * of a read-only disk cannot become outdated, so it gets the present tie.
  */
-MUST_USE int successor_mark(const char *path, const char *state_dir, bool readonly,
-			    struct disk_mark *m);
+[[nodiscard]] int successor_mark(const char *path, const char *state_dir, bool readonly,
+				 struct disk_mark *m);
 /* These two are durable. */
-MUST_USE int successor_name(const char *state_dir, const struct disk_mark *m);
-MUST_USE int successor_forget(const char *state_dir, const uint8_t uuid[16]);
+[[nodiscard]] int successor_name(const char *state_dir, const struct disk_mark *m);
+[[nodiscard]] int successor_forget(const char *state_dir, const uint8_t uuid[16]);
 /* Returns 1 if the record names the disk with this mark, 0 if not, or -errno. */
-MUST_USE int successor_is(const char *state_dir, const struct disk_mark *m);
+[[nodiscard]] int successor_is(const char *state_dir, const struct disk_mark *m);
 /* Before the saved state is opened with a disk. m: its mark, or NULL. */
-MUST_USE int successor_settle(const char *state_dir, const uint8_t uuid[16],
-			      const struct disk_mark *m);
+[[nodiscard]] int successor_settle(const char *state_dir, const uint8_t uuid[16],
+				   const struct disk_mark *m);
 
 #endif

@@ -80,7 +80,7 @@ void tie_bind(const struct tie_lun *l, const uint8_t uuid[16]);
  * to its saved state. Both get a new tie, so the storage that it replaces is refused if it comes
  * back with outdated data. Returns 0, also if the state has no tie, or -errno. May block.
  */
-MUST_USE int tie_replace_disk(const char *path, const char *state_dir, const uint8_t uuid[16]);
+[[nodiscard]] int tie_replace_disk(const char *path, const char *state_dir, const uint8_t uuid[16]);
 
 /*
  * Whether m is the mark of a block device that its LU was served with, and has left for other

@@ -25,7 +25,6 @@
 #include <urcu/list.h>
 
 #include "scsi/nexus.h"
-#include "target/runtime/base/must_use.h"
 
 struct host_entry;
 struct lu;
@@ -71,8 +70,8 @@ void host_device_elsewhere(struct host_device *d);
  * Reads the list of a LU that is about to be served, and completes it if the data was replaced.
  * disk: its config_disk_id(). Returns 0 or -errno. May block.
  */
-MUST_USE int outdated_open(const struct lu *lu, const char *target, uint64_t disk,
-			   const struct outdated_place *p);
+[[nodiscard]] int outdated_open(const struct lu *lu, const char *target, uint64_t disk,
+				const struct outdated_place *p);
 /* Whether the disk's list has entries. Any thread. */
 bool outdated_any(uint64_t disk);
 
@@ -94,7 +93,7 @@ struct outdated_admission {
 	void (*admitted)(void *arg, const char *initiator);
 	void *arg;
 };
-MUST_USE int outdated_admit(const struct lu *lu, const struct outdated_admission *a);
+[[nodiscard]] int outdated_admit(const struct lu *lu, const struct outdated_admission *a);
 
 void outdated_end(void); /* no session and no work is left */
 

@@ -43,9 +43,9 @@ void outdated_record_drop_host(struct outdated_record *r, const char *initiator)
 void outdated_record_commit(struct outdated_record *r);
 
 /* These two: without the lock; they may block, and return 0 or -errno. */
-MUST_USE int outdated_record_store(struct outdated_record *r); /* if it has changes */
+[[nodiscard]] int outdated_record_store(struct outdated_record *r); /* if it has changes */
 /* Replaces the list by that of the file at p, which is r's place from now on. */
-MUST_USE int outdated_record_load(struct outdated_record *r, const struct outdated_place *p);
+[[nodiscard]] int outdated_record_load(struct outdated_record *r, const struct outdated_place *p);
 
 void outdated_records_end(void); /* no session and no work is left */
 

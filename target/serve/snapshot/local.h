@@ -21,7 +21,6 @@
 
 #include <unistd.h>
 
-#include "target/runtime/base/must_use.h"
 #include "target/serve/capture/capture.h"
 #include "target/serve/capture/change_map.h"
 #include "target/serve/snapshot/provider.h"
@@ -72,7 +71,7 @@ int record_write(const char *path, const struct record *r, const struct change_m
  * With `map` it reads that, too. Returns 0; -EBADMSG: damaged; -EPROTONOSUPPORT: of a later
  * version; -ENODATA: it has no map; or another -errno.
  */
-MUST_USE int record_read(const char *path, struct record *r, struct change_map **map);
+[[nodiscard]] int record_read(const char *path, struct record *r, struct change_map **map);
 /* Whether this result of record_read(), without a map, leaves open if there is a valid record. */
 bool record_is_unread(int err);
 
