@@ -354,6 +354,19 @@ class Protection(NewServer):
         run("mount", "--no-mtab", "-o", "remount,rw", self.drives.rules)
         self.assertIsNotNone(self.obstacle())
 
+    def test_the_forms_of_fstab(self):
+        self.serve(f"--disk=vms={LINK}", "--user=root")
+        partition = self.drives.add_partition(0)
+        for source, link in (("LABEL=my\\040data", "label/my\\x20data"), ("LABEL=/srv", "label/\\x2fsrv"), ("LABEL='Büro'", "label/Büro"),
+                             ('PARTLABEL="a,b"', "partlabel/a\\x2cb"), ("PARTUUID=1-01", "partuuid/1-01"), ("ID=ata-x", "id/ata-x")):
+            with self.subTest(source):
+                (self.dir / "etc/fstab").write_text(f"{source} /mnt ext4 nofail\n")
+                self.assertIsNone(self.obstacle())
+                path = pathlib.Path(f"/dev/disk/by-{link}")
+                path.parent.mkdir(exist_ok=True)
+                path.symlink_to(partition)
+                self.assertEqual(self.obstacle(), "/etc/fstab refers to it")
+
     def test_further_signs_of_need(self):
         self.serve(f"--disk=raw={LINK}", "--user=root")
         partition, swaps = self.drives.add_partition(0), self.dir / "swaps"

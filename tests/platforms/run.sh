@@ -324,7 +324,7 @@ no_apt() {
 	# Hides the system's headers.
 	PATH=$tmp/bin CFLAGS=-nostdinc .ci/deps build > "$tmp/said" 2>&1
 	is "it fails without them" test $? = 1
-	for name in liburing 'Userspace RCU' ISA-L libaio LibYAML Jansson OpenSSL libmicrohttpd libcap-ng xxHash libiscsi; do
+	for name in liburing 'Userspace RCU' ISA-L libaio LibYAML Jansson OpenSSL libmicrohttpd libcap-ng xxHash libblkid libiscsi; do
 		is "it names $name" grep -q "$name" "$tmp/said"
 	done
 	is "it does not name dnf where there is none" test "$(grep -c dnf "$tmp/said")" = 0
