@@ -63,7 +63,7 @@ def environment(job, build):
     }
     env.update(os.environ, B=directory, HF_BUILD=directory)
     # Jobs that call make must not take the options and variables of the make that runs this.
-    for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "ONLY", "SINCE", "TIER", "ONCE"):
+    for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "ONLY", "SINCE", "TIER", "ONCE", "OPTIMISED"):
         env.pop(name, None)
     # Tests start python3 often, and that of a version manager starts ten times slower and lacks the distribution's modules.
     if os.path.exists("/usr/bin/python3"):

@@ -138,7 +138,7 @@ class Runs(Repository):
 
     def test_jobs_do_not_inherit_the_options_of_make(self):
         self.does("a", "! env | grep =inherited || exit")
-        self.check("a", **dict.fromkeys(("MAKEFLAGS", "ONLY", "SINCE", "TIER", "ONCE"), "inherited"))
+        self.check("a", **dict.fromkeys(("MAKEFLAGS", "ONLY", "SINCE", "TIER", "ONCE", "OPTIMISED"), "inherited"))
 
 
 class Guests(Repository):
