@@ -91,6 +91,11 @@ void *mock_realloc(void *old, size_t size)
 	return site_fails(__builtin_return_address(0)) ? NULL : realloc(old, size);
 }
 
+void *mock_reallocarray(void *old, size_t n, size_t size)
+{
+	return site_fails(__builtin_return_address(0)) ? NULL : reallocarray(old, n, size);
+}
+
 void *mock_aligned_alloc(size_t align, size_t size)
 {
 	return site_fails(__builtin_return_address(0)) ? NULL : aligned_alloc(align, size);
@@ -99,6 +104,11 @@ void *mock_aligned_alloc(size_t align, size_t size)
 char *mock_strdup(const char *text)
 {
 	return site_fails(__builtin_return_address(0)) ? NULL : strdup(text);
+}
+
+char *mock_strndup(const char *text, size_t n)
+{
+	return site_fails(__builtin_return_address(0)) ? NULL : strndup(text, n);
 }
 
 /* In some places the daemon ends on purpose if it has no memory. Assertions do not come here. */

@@ -29,8 +29,10 @@ struct alloc_faults {
 void *mock_malloc(size_t size);
 void *mock_calloc(size_t n, size_t size);
 void *mock_realloc(void *old, size_t size);
+void *mock_reallocarray(void *old, size_t n, size_t size);
 void *mock_aligned_alloc(size_t align, size_t size);
 char *mock_strdup(const char *text);
+char *mock_strndup(const char *text, size_t n);
 void mock_abort(void);
 
 #endif

@@ -6,6 +6,7 @@
  * work afterwards. $HOLDFASTD has to be the daemon of this folder.
  */
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -14,6 +15,7 @@
 #include <unistd.h>
 
 #include "tests/daemon/control.h"
+#include "tests/daemon/wire_impl.h"
 #include "tests/mock/alloc.h"
 #include "tests/pr/prcmd.h"
 
@@ -23,6 +25,7 @@ static struct alloc_faults *faults;
 static bool gateway;
 static bool arm_after_start; /* no allocation fails before a host has used the LUN */
 static unsigned runs;
+static struct wire *holder; /* the session that stays logged in; or NULL */
 
 static void shell(const char *command)
 {
@@ -99,6 +102,7 @@ static uint32_t send_cmd(struct wire *w)
 		uint32_t result = io_run(w, &cmd.io) ? io_result(&cmd.io) : RES_NONE;
 
 		CU_ASSERT_FATAL(wire_now() < end);
+		CU_ASSERT(result != ST_CHECK); /* without sense data */
 		if (result == RES_NONE)
 			return result;
 		if (result == ST_BUSY || result == ST_FULL || io_key(&cmd.io) == 2)
@@ -183,6 +187,7 @@ static bool use(void)
 {
 	struct wire *a = login(1), *b = a ? login(2) : NULL;
 
+	holder = a;
 	return b && fence(a, b) && write_and_read(a) &&
 	       wire_tmf(a, TMF_LU_RESET, 0, ISCSI_TAG_NONE, 0) == TMF_RSP_COMPLETE &&
 	       daemon_alive() && reload(true) && write_and_read(a) && !wire_logout(b, 0, 0);
@@ -193,6 +198,18 @@ static bool use(void)
 static bool exited(int status)
 {
 	return WIFEXITED(wire_daemon.status) && WEXITSTATUS(wire_daemon.status) == status;
+}
+
+/* The daemon asks its hosts to log out, and would then wait 1.5 s for them. */
+static void stop(void)
+{
+	struct pollfd request = { .fd = holder ? holder->fd : -1, .events = POLLIN };
+
+	if (daemon_alive())
+		kill(wire_daemon.pid, SIGTERM);
+	CU_ASSERT(request.fd < 0 || poll(&request, 1, WIRE_STOP_MS) == 1);
+	wire_close_all();
+	CU_ASSERT_FATAL(daemon_wait(WIRE_STOP_MS));
 }
 
 /* Returns whether the daemon has behaved. */
@@ -219,9 +236,7 @@ static bool run(void)
 	/* The failure may have come in the background, or may leave a LUN closed. */
 	if (!faults->armed)
 		works = use() || daemon_log_count("out of memory: it is not");
-	if (daemon_alive())
-		kill(wire_daemon.pid, SIGTERM);
-	CU_ASSERT_FATAL(daemon_wait(WIRE_STOP_MS));
+	stop();
 	return exited(ALLOC_EXIT) || (works && exited(0));
 }
 
@@ -230,19 +245,24 @@ static void each_site(void)
 	const unsigned before = faults->nfailed;
 
 	do {
-		const bool good = run();
+		const unsigned failures = CU_get_number_of_failures();
+		const bool good = run() && CU_get_number_of_failures() == failures;
 
 		if (!good) {
-			printf("    wait status %#x after a failure at %#lx; the log:\n",
-			       (unsigned)wire_daemon.status,
-			       faults->armed ? 0 : faults->failed[faults->nfailed - 1].call);
+			const struct alloc_site site =
+				faults->armed ? (struct alloc_site){}
+					      : faults->failed[faults->nfailed - 1];
+
+			printf("    wait status %#x after a failure at %#lx in %#lx; the log:\n",
+			       (unsigned)wire_daemon.status, site.call, site.outer);
+			(void)fflush(stdout);
 			shell("tail -n 12 log");
 		}
 		CU_ASSERT(good);
 		daemon_stop();
 	} while (!faults->armed);
 	printf("    %u sites\n", faults->nfailed - before);
-	CU_ASSERT(faults->nfailed > before);
+	CU_ASSERT(faults->nfailed > before && faults->nfailed < ALLOC_SITES);
 }
 
 static void test_server(void)

@@ -39,8 +39,8 @@ uint32_t io_result(const struct io *io)
 {
 	if (!io->done)
 		return RES_NONE;
-	if (io->status == ST_CHECK)
-		return RES_SENSE(io_key(io), io_asc(io));
+	if (io->status == ST_CHECK) /* without sense data it must not look like GOOD */
+		return RES_SENSE(io_key(io), io_asc(io)) ?: ST_CHECK;
 	return io->status;
 }
 

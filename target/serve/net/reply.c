@@ -62,6 +62,9 @@ static void reply_status(struct task *t)
 			d->buf = b;
 			d->data = b->data;
 			d->len = (uint32_t)n + 2;
+		} else {
+			/* That clause requires sense data. After BUSY, the host asks again. */
+			h->status = SAM_BUSY;
 		}
 	}
 	if (t->cmd.scsi.told)
