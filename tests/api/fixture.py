@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """A daemon and its API server in a temporary directory, for calls.py. Every response is checked against the OpenAPI file."""
 import contextlib
+import functools
 import http.client
 import json
 import os
 import pathlib
+import re
 import signal
 import socket
 import ssl
@@ -14,8 +16,6 @@ import threading
 import time
 import unittest
 import urllib.parse
-
-import openapi
 
 BUILD = os.environ["HF_BUILD"]
 ISCSI_PORT, API_PORT = os.environ["HF_PORTS"].split()
@@ -27,10 +27,17 @@ os.environ.setdefault("HOLDFAST_QUIET_MS", "0")  # many tests roll back or delet
 
 
 def soon(condition):
-    end = time.monotonic() + HANG_S
+    end, pause = time.monotonic() + HANG_S, 0.005
     while not condition():
         assert time.monotonic() < end, "the condition has not come true"
-        time.sleep(0.005)
+        time.sleep(pause)
+        pause = min(pause * 1.5, 0.2)
+
+
+@functools.cache
+def checks_leaks():
+    with open(f"{BUILD}/holdfastd", "rb") as program:
+        return b"__asan_init" in program.read(M)  # its dynamic symbols come first
 
 
 def is_opening(lun):
@@ -88,6 +95,28 @@ class Program:
         os.killpg(os.getpgid(process.pid), signal.SIGKILL)
         process.wait()
         return True
+
+    def end(self):
+        """As kill(). But where LeakSanitizer would check the program, it first stops in order. A test may leave a disk broken, so
+        any exit status will do."""
+        process = self.process
+        if not checks_leaks() or not process or process.poll() is not None:
+            return self.kill()
+        group = os.getpgid(process.pid)
+        try:
+            process.terminate()
+            process.send_signal(signal.SIGCONT)
+            process.wait(HANG_S)
+        finally:
+            self.process = None
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(group, signal.SIGKILL)
+        return process.returncode >= 0
+
+    def reports(self):
+        """Those of sanitizers, or ""."""
+        found = re.search(r"(?s)[^\n]*(Sanitizer|runtime error).{,6000}", self.text())
+        return found[0] if found else ""
 
 
 def is_closed(port):
@@ -248,8 +277,8 @@ targets:
             program.process.terminate()
             self.assertEqual(program.process.wait(HANG_S), 0, program.text()[-3000:])
         else:
-            self.assertTrue(program.kill(), program.text()[-3000:])
-        self.assertNotRegex(program.text(), "Sanitizer|runtime error")
+            self.assertTrue(program.end(), program.text()[-3000:])
+        self.assertEqual(program.reports(), "")
         soon(lambda: program is not self.server or is_closed(API_PORT))
 
     def await_luns(self):
@@ -284,11 +313,13 @@ targets:
             status, answer = response.status, json.load(response)
         finally:
             connection.close()
+        import openapi  # it is slow to load, and most tests make no call
         openapi.check_response(name, status, answer)
         return status, answer
 
     def call(self, name, body=None, token=None, query="", **parameters):
         """name: an operationId."""
+        import openapi
         method, path = openapi.OPERATIONS[name]
         path = path.format(**{key: urllib.parse.quote(value, safe="") for key, value in parameters.items()})
         return self.request(method, path + query, body, token, name)

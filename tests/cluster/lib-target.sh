@@ -88,8 +88,7 @@ target_start() {
 	"hf_start_$HF_TARGET" "$HF_RUN/target.$HF_STARTS.log"
 }
 
-# For sanitizer builds. Memory pools are never freed, so do not look for leaks.
-export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_leaks=0}
+# For sanitizer builds.
 export TSAN_OPTIONS=${TSAN_OPTIONS:-suppressions=$HF_TOP/tests/tsan/suppressions exitcode=66}
 
 hf_start_holdfast() {

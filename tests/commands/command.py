@@ -80,11 +80,11 @@ targets:
         self.config.chmod(0o600)
 
     def make_daemon(self, environment=()):
-        # Reactors do not free their pools at the end. AddressSanitizer wants to be loaded before injector.c.
-        sanitizer = f"ASAN_OPTIONS={os.getenv('ASAN_OPTIONS', '')}:detect_leaks=0:verify_asan_link_order=0"
+        # AddressSanitizer wants to be loaded before injector.c.
+        sanitizer = f"ASAN_OPTIONS={os.getenv('ASAN_OPTIONS', '')}:verify_asan_link_order=0"
         self.daemon = Program(self.dir / "daemon.log", "state=ready", "env", sanitizer, *environment, PROGRAMS / self.DAEMON, "--config",
                               self.config)
-        self.addCleanup(self.end_daemon)
+        self.addCleanup(self.end_daemon, crash=False)
 
     def start_daemon(self):
         self.daemon.start()
@@ -94,13 +94,13 @@ targets:
         """Until each LUN is open, or has a reason not to be. A start and a command wait only 5 s for that."""
         soon(lambda: not any(map(is_opening, self.luns().values())))
 
-    def end_daemon(self):
+    def end_daemon(self, crash=True):
         process = self.daemon.process
-        if not self.daemon.kill():
+        if not (self.daemon.kill() if crash else self.daemon.end()):
             log = self.daemon.text()
             # The runner repeats lines with this word in its summary.
             self.fail(f"{log[-3000:]}FAIL: the daemon ended with status {process.returncode} after {log[-300:]!r}")
-        self.assertNotRegex(self.daemon.text(), "Sanitizer|runtime error")
+        self.assertEqual(self.daemon.reports(), "")
 
     def hosts(self):
         hosts = Hosts()

@@ -46,7 +46,7 @@ class TwoServers(Server):
 
     def make_daemon(self, environment=()):
         self.environment = environment
-        self.addCleanup(self.end_daemon)
+        self.addCleanup(self.end_daemon, crash=False)
 
     def start_daemon(self):
         self.starts += 1

@@ -44,8 +44,7 @@ def host(*actions):
 class From(InitTest):
     def setUp(self):
         super().setUp()
-        # Reactors do not free their pools at the end.
-        self.stand_in("holdfastd", f'ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 exec {PROGRAMS}/holdfastd "$@"')
+        self.stand_in("holdfastd", f'exec {PROGRAMS}/holdfastd "$@"')
         self.stand_in("cp", f"""case $* in *.incoming) echo cp "$@" >> "$SERVER/calls" ;; esac
             case $* in *"${{CUT:-none}} /srv/holdfast/.incoming") echo half > /srv/holdfast/.incoming; kill -KILL $PPID; exit ;; esac
             {shutil.which("cp")} "$@" && eval "$MEANWHILE" """)

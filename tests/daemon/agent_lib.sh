@@ -25,7 +25,7 @@ server() {
 	PATH=${D}/bin:${PATH} OCF_FUNCTIONS_DIR=${D}/bin CIB_file=${D}/cib.xml \
 		OCF_RESKEY_config=${agent_config} OCF_RESKEY_control=${control:-${S}} \
 		OCF_RESKEY_CRM_meta_timeout=${timeout_ms:-120000} \
-		ASAN_OPTIONS=${ASAN_OPTIONS}:detect_leaks=0 target/tools/pair/ocf/server "$1" > "${out}" 2> "${err}"
+		target/tools/pair/ocf/server "$1" > "${out}" 2> "${err}"
 	rc=$?
 	[[ ${rc} = "$2" ]] && { [[ $# = 2 ]] || says "$2" "$3"; }
 }

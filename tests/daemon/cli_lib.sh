@@ -62,8 +62,15 @@ skip() {
 	echo "SKIP: $*"
 }
 have() { command -v "$1" > /dev/null; }
-# Prints the counts and ends the test.
+# Whatever its exit status, because a test may leave a disk broken. mock/lib.sh replaces it.
+stop_daemons() { [ -z "$daemon" ] || ! kill -0 "$daemon" 2> /dev/null || finish TERM; }
+# Prints the counts and ends the test. LeakSanitizer checks only a daemon that stops in order.
 result() {
+	if [ $failed = 0 ] && grep -qsF __asan_init "$B/holdfastd"; then
+		hosts_stop
+		stop_daemons
+		[ ! -f "$D/log" ] || clean_log > /dev/null || ok "no sanitizer has reported anything" false
+	fi
 	echo "$passed passed, $failed failed, $skipped skipped"
 	[ $failed = 0 ]
 	exit
@@ -87,12 +94,17 @@ follow_upgrade() { follow_process daemon "$D/log"; }
 writers_saved() { grep -qs HFWROTE1 "$D"/state/*.writers; }
 is_reaped() { ! grep -qsx "PPid:.$$" "/proc/$1/status"; }
 # reap PID LOG: as `wait`. For such a new process, the log tells whether it has stopped well.
+# A leak fails the test here, because the caller may ignore the status, and the next start removes the log.
 reap() {
 	local status
 	wait "$1" 2> /dev/null
 	status=$?
-	[ $status = 127 ] || return $status
-	soon is_reaped "$1" && grep -qE 'event=stopped .*(failed_flushes|unfinished)=0' "$2" && ! grep -q Sanitizer "$2"
+	if [ $status = 127 ]; then
+		soon is_reaped "$1" && grep -qE 'event=stopped .*(failed_flushes|unfinished)=0' "$2" && ! grep -q Sanitizer "$2"
+		status=$?
+	fi
+	[ ! -f "$2" ] || ! grep -q LeakSanitizer "$2" || ok "the daemon frees its memory" false
+	return $status
 }
 
 hf() {
@@ -150,8 +162,7 @@ END
 start() { start_daemon "$@"; }
 start_daemon() { # CONFIG [OPTION...]: starts the daemon, or $holdfastd; its log is $D/log
 	rm -f "$D/log" # the old log also contains the line "ready"
-	# Reactors do not free their pools at the end. That is no leak.
-	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "${holdfastd:-$B/holdfastd}" --config "$@" 2> "$D/log" &
+	"${holdfastd:-$B/holdfastd}" --config "$@" 2> "$D/log" &
 	daemon=$!
 	soon ready_or_ended && kill -0 $daemon 2> /dev/null
 }

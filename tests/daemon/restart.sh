@@ -42,7 +42,7 @@ after() {
 	"${@:2}" && soon more_than "$before" "$1" && daemon=$(< "$D/pid")
 }
 spawn() {
-	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 python3 tests/daemon/service_manager.py --pid-file "$D/pid" "$@" >> "$D/events" 2> "$D/log" &
+	python3 tests/daemon/service_manager.py --pid-file "$D/pid" "$@" >> "$D/events" 2> "$D/log" &
 	manager=$!
 }
 # service_start UNIT [OPTION...]

@@ -177,7 +177,7 @@ LC_ALL=C dd if=/dev/zero of="$D/pipe" bs=4096 count=10000 oflag=nonblock status=
 ok "a pipe is full" grep -q 'Resource temporarily unavailable' "$err"
 mute() {
 	rm -f "$D/log"
-	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "$B/holdfastd" --config "$1" 2>&9 9>&- &
+	"$B/holdfastd" --config "$1" 2>&9 9>&- &
 	daemon=$!
 	soon answers status
 }

@@ -41,7 +41,8 @@ session() {
 good_or_busy() { tell "$@" && [[ $answer = "status 00" || $answer = "status 08" ]]; }
 ready() { hf --json lun list; json '.luns[0].state == "ready"'; }
 
-ok "it starts" begins
+# LeakSanitizer would need a thread when this daemon stops.
+ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 ok "it starts" begins
 ok "a session" session
 limit
 for i in 1 2 3 4 5; do

@@ -93,7 +93,7 @@ daemon() { # PROGRAM FILTERS: LUN 0 and 1 of a target behind two portals, and on
 		served() { "$B/holdfast" --socket "$dir/control.sock" status 2> /dev/null | grep -qE '^LUNs +6$' && grep -q state=ready "$dir/log"; }
 		served_or_ended() { served || ended "\$1"; }
 		[ ! -s "$dir/pid" ] || { kill -9 \$(cat "$dir/pid"); soon ended \$(cat "$dir/pid"); }
-		ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "$1" --config "$dir/conf.yaml" > "$dir/log" 2>&1 &
+		"$1" --config "$dir/conf.yaml" > "$dir/log" 2>&1 &
 		echo \$! > "$dir/pid"
 		soon served_or_ended \$! && ! ended \$!
 	END

@@ -15,6 +15,12 @@ follow_upgrade() {
 	local n
 	for n in "${!gateways[@]}"; do follow_process "gateways[${n}]" "${D}/log.${n}"; done
 }
+stop_daemons() {
+	local n
+	for n in "${!gateways[@]}"; do
+		[[ -z ${gateways[n]} ]] || ! has_process "${n}" || gateway_end "${n}" TERM
+	done
+}
 gateways_kill() {
 	local pid
 	for pid in "${gateways[@]}" "${frozen}"; do
@@ -37,11 +43,11 @@ leave() {
 }
 trap leave EXIT
 
-# gateway_run N: starts the daemon with the file that it has. Reactors do not free their pools at the end, which is no leak.
+# gateway_run N: starts the daemon with the file that it has.
 gateway_run() {
 	local report=log_path=${D}/sanitizer
 	: > "${D}/log.$1"
-	ASAN_OPTIONS=${ASAN_OPTIONS}:detect_leaks=0:${report} UBSAN_OPTIONS=${UBSAN_OPTIONS:-}:${report} TSAN_OPTIONS="${TSAN_OPTIONS} ${report}" \
+	ASAN_OPTIONS=${ASAN_OPTIONS}:${report} UBSAN_OPTIONS=${UBSAN_OPTIONS:-}:${report} TSAN_OPTIONS="${TSAN_OPTIONS} ${report}" \
 		"${B}/tests/mock/holdfastd" --config "${D}/$1.yaml" 2>> "${D}/log.$1" &
 	gateways[$1]=$!
 }
