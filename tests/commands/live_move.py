@@ -498,6 +498,8 @@ class Devices(LiveTest):
         self.recover(f"second={bare}")
         self.text("backup", "remove", "job")
         self.text("lun", "remove", "--force", "second")
+        # The job's bookmarks are deleted in the background.
+        soon(lambda: not any((self.data / f"{name}.img.snapshots").exists() for name in ("disk", "quorum")))
         self.is_refused("has the data of LUN second", f"disk={bare}", "disk=overwrite")
 
     def test_the_plan_says_that_data_dir_stays(self):
@@ -614,7 +616,7 @@ class Offered(LiveTest):
         self.write_once(9)
         self.text("upgrade")
         self.await_luns()
-        self.assert_unmoved()
+        self.assert_served_from(self.data / "second.img")
 
     def test_a_copy_that_lacks_a_write_is_never_served(self):
         injector = self.inject_into_daemon()

@@ -30,7 +30,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--count", type=int, default=200)
     parser.add_argument("--files", nargs="+", default=FOLDERS, help="C files or folders")
     parser.add_argument("--survivors", action="store_true", help="keep the last run's sample and catches although the tree has changed")
-    parser.add_argument("--shards", nargs="+", default=["full"], choices=["quick", "full", "ceph"], help="of tests/jobs.txt")
+    parser.add_argument("--shards", nargs="+", default=["full"], choices=["quick", "full", "ceph", "rest"], help="of tests/jobs.txt")
     parser.add_argument("--jobs", nargs="+", default=[], help="only these jobs, as for tests/check.py")
     parser.add_argument("--without", nargs="+", default=[], help="patterns of jobs to leave out")
     parser.add_argument("--parallel", type=int, default=3 * len(os.sched_getaffinity(0)), help="jobs at a time")

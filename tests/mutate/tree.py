@@ -74,7 +74,9 @@ def build(work: Path, numbers: dict[Mutant, int], targets: list[str]) -> bool:
     objects = sorted({f"{BUILD}/{folder}/{file[:-2]}.o" for file in mutated | includers for folder in ("obj", "obj-mutants")})
     rules = work / "mutants.mk"
     rules.write_text(f"{' '.join(objects)}: ALL_CFLAGS += -w -include tests/mutate/switch.h\n")
-    make = ["make", "-s", f"-j{len(os.sched_getaffinity(0))}", "-f", "Makefile", "-f", str(rules), f"B={BUILD}", f"LDFLAGS={switch}"]
+    # With the flags of the shard full, whose object files are in the cache.
+    make = ["make", "-s", f"-j{len(os.sched_getaffinity(0))}", "-f", "Makefile", "-f", str(rules), f"B={BUILD}", "FAST=1", "WERROR=1",
+            f"LDFLAGS={switch}"]
     env = {name: value for name, value in os.environ.items() if name not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL")}
     with open(work / "build.log", "wb") as log:
         return all(subprocess.run(make + goals, cwd=work / "tree", env=env, stdout=log, stderr=log, check=False).returncode == 0
