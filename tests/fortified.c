@@ -2,7 +2,8 @@
 /*
  * With _FORTIFY_SOURCE, the compiler may call __read_chk() in place of read(), and the C library's
  * version of that passes by a test's replacement of read(). These versions call the plain function.
- * The libraries for LD_PRELOAD and the simulation contain them. The lint names any that is missing.
+ * The unit tests, the simulation and the libraries for LD_PRELOAD contain them. The lint names any
+ * that is missing.
  */
 #undef _FORTIFY_SOURCE
 #include <fcntl.h>
@@ -42,3 +43,5 @@ CHECKED(ssize_t, __readlinkat_chk, (int dir, const char *path, char *text, size_
 	n <= room, readlinkat(dir, path, text, n))
 CHECKED(char *, __realpath_chk, (const char *path, char *real, size_t room), room >= PATH_MAX,
 	realpath(path, real))
+CHECKED(int, __gethostname_chk, (char *name, size_t n, size_t room), n <= room,
+	gethostname(name, n))
