@@ -67,8 +67,9 @@ static bool start(void)
 	char boot[40];
 
 	config_write(false);
-	if (gateway)
-		shell("rm -rf ceph && mkdir ceph && touch ceph/conf && echo 1000000 > clock");
+	if (gateway) /* one that remembers the LUN creates no new image */
+		shell("rm -rf ceph state/cluster-c.served && mkdir ceph && touch ceph/conf && "
+		      "echo 1000000 > clock");
 	remove(wire_daemon.log);
 	snprintf(boot, sizeof(boot), "%08x-0000-0000-0000-000000000000", ++runs);
 	wire_daemon.pid = fork();
@@ -101,10 +102,14 @@ static uint32_t send_cmd(struct wire *w)
 	for (;;) {
 		uint32_t result = io_run(w, &cmd.io) ? io_result(&cmd.io) : RES_NONE;
 
-		CU_ASSERT_FATAL(wire_now() < end);
 		CU_ASSERT(result != ST_CHECK); /* without sense data */
 		if (result == RES_NONE)
 			return result;
+		if (wire_now() > end) {
+			printf("    the last answer: %#x\n", result);
+			CU_FAIL("the command is never executed");
+			return result;
+		}
 		if (result == ST_BUSY || result == ST_FULL || io_key(&cmd.io) == 2)
 			wire_sleep(10);
 		else if (io_key(&cmd.io) != KEY_ATTENTION)
