@@ -278,7 +278,7 @@ def parse_arguments():
     parser.add_argument("--max-load", type=float, default=MAX_LOAD_PER_CORE * os.cpu_count(),
                         help="start no guests and no Ceph above this load average (default: 3 for each core)")
     parser.add_argument("--since", metavar="COMMIT", help="only the jobs that the changes since this commit can affect")
-    parser.add_argument("--once", action="store_true", help="leave out the jobs that the shard san repeats with AddressSanitizer")
+    parser.add_argument("--once", action="store_true", help="leave out the quick jobs, and those that san repeats with AddressSanitizer")
     parser.add_argument("--table", default=TOP / job_table.TABLE)
     parser.add_argument("--list", action="store_true", help="print the jobs and their commands")
     parser.add_argument("--list-shards", action="store_true", help="print the shards that these jobs need prepared")
@@ -297,7 +297,7 @@ def choose(args):
     jobs = select(table, shards, args.patterns, args.tier)
     if args.once:
         repeated = job_table.repeated_with_asan(table)
-        jobs = [job for job in jobs if job not in repeated]
+        jobs = [job for job in jobs if job not in repeated and "quick" not in job.shards]
     if args.since:
         jobs = job_inputs.affected(jobs, args.since, args.build)
     if args.since or args.tier:
