@@ -41,6 +41,9 @@ unsigned stop_service(void);
  */
 unsigned stop_works(void);
 
+/* Frees what the reactors keep for reuse. Last of all, because jobs and LUs return buffers. */
+void stop_free_pools(void);
+
 /*
  * Ends the process at once, with exit status 1 if something is unfinished: what the kernel still
  * works on must not find its buffers freed, nor can it be waited for. After stop_service(): disks
