@@ -20,7 +20,7 @@ phase() {
 	"${@:2}" | tee "$phase_dir/output"
 	status=${PIPESTATUS[0]}
 	echo "$1 $before $(phase_sample)" >> "$phase_dir/times"
-	sed -n '/^[0-9]* passed, [0-9]* failed, [0-9]* skipped$/h; ${x; p}' "$phase_dir/output" >> "$phase_dir/counts"
+	grep -xE '[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped' "$phase_dir/output" | tail -n 1 >> "$phase_dir/counts"
 	return "$status"
 }
 
