@@ -97,16 +97,22 @@ def check_includes(may, modules):
 
 def read_symbols(may, build):
     """The symbols that each source file defines, and those it uses. Old object files are ignored."""
-    symbols = {}
+    names = {}
     for _, name in sources(may, '.c'):
         path = f'{build}/obj/{name[:-2]}.o'
-        if not os.path.exists(path):
+        if os.path.exists(path):
+            names[path] = name
+        else:
             print(f'{path}: not built')
-            continue
-        out = subprocess.run(['nm', path], capture_output=True, text=True, check=True).stdout
-        words = [line.split() for line in out.splitlines()]
-        symbols[name] = ({w[2] for w in words if len(w) == 3 and w[1] in 'TDBRVWC'},
-                         {w[1] for w in words if w[0] == 'U'})
+    symbols = {name: (set(), set()) for name in names.values()}
+    # One run for all files, because nm loads the compilers' plugins at each start.
+    command = ['nm', '--portability', '--print-file-name', *names]
+    out = subprocess.run(command, capture_output=True, text=True, check=True).stdout if names else ''
+    for line in out.splitlines():
+        path, _, rest = line.rpartition(': ')
+        symbol, kind = rest.split()[:2]
+        if kind in 'TDBRVWCU':
+            symbols[names[path]][kind == 'U'].add(symbol)
     return symbols
 
 
