@@ -358,7 +358,8 @@ class Protection(NewServer):
         self.serve(f"--disk=vms={LINK}", "--user=root")
         partition = self.drives.add_partition(0)
         for source, link in (("LABEL=my\\040data", "label/my\\x20data"), ("LABEL=/srv", "label/\\x2fsrv"), ("LABEL='Büro'", "label/Büro"),
-                             ('PARTLABEL="a,b"', "partlabel/a\\x2cb"), ("PARTUUID=1-01", "partuuid/1-01"), ("ID=ata-x", "id/ata-x")):
+                             ('PARTLABEL="a,b"', "partlabel/a\\x2cb"), ("PARTUUID=1-01", "partuuid/1-01"), ("ID=ata-x,y", "id/ata-x,y"),
+                             ("LABEL=a\\x20b", "label/a\\x20b")):
             with self.subTest(source):
                 (self.dir / "etc/fstab").write_text(f"{source} /mnt ext4 nofail\n")
                 self.assertIsNone(self.obstacle())
