@@ -92,9 +92,11 @@ class Linter:
                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace")
             if done.returncode:
                 return re.sub(r"(?m)^\d+ warnings? generated.*\n", "", done.stdout) or f"{command[0]} failed\n"
-            if extra:
-                store(self.entry(files, "headers"), Path(rule.name).read_text().replace("\\\n", "").split(":", 1)[1])
-        for inputs in map(self.inputs, units):
+            headers = Path(rule.name).read_text().replace("\\\n", "").partition(":")[2]
+        if extra:
+            store(self.entry(files, "headers"), headers)
+            assert headers, f"{command[0]} has listed no headers"
+        for inputs in [[*files, *headers.split()]] if extra else map(self.inputs, units):
             # The linter may have seen another text of a file that was saved meanwhile.
             if all(os.path.exists(path) and os.stat(path).st_ctime < BEGAN for path in inputs):
                 store(self.entry(inputs), "")

@@ -52,7 +52,7 @@ chmod +x "$dir/linter"
 runs() {
 	local found
 	: > ../runs
-	found=$(printf 'a\nb\n' | python3 "${linters%/*}/cached.py" --settings ../settings "${@:4}" -- ../linter {} 2>&1)
+	found=$(printf 'a\nb\n' | python3 "${linters%/*}/cached.py" --settings ../settings "${@:4}" -- ../linter ${argument:+"$argument"} {} 2>&1)
 	[ "$(wc -l < ../runs) $found" = "$1 $2" ] || echo "the cache, $3: $(wc -l < ../runs) runs, and '$found' (expected $1, and '$2')"
 }
 echo 1 | tee a b > ../version
@@ -60,6 +60,7 @@ echo bad > ../settings
 runs 1 '' "at first"
 runs 0 '' "without a change"
 echo 2 > ../version && runs 1 '' "with another version"
+argument=--text runs 1 '' "with another command"
 echo bad > b && runs 1 b:bad "with a fault" && runs 1 b:bad "with that fault again"
 echo 1 > b && runs 0 '' "with the earlier text"
 runs 1 '' "for all files together" --together

@@ -2,13 +2,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Prints each lock and atomic read-modify-write in these C files that the list does not allow, and each entry that allows nothing.
 
+It finds calls, but no operator on an atomic variable, such as ++.
+
     locks.py LIST FILE...
 """
 import pathlib
 import re
 import sys
 
-SHARED = re.compile(r"atomic_(fetch_|\w+_fetch|exchange|compare|flag_test|test_and)|__sync_|pthread_(mutex|rwlock|spin)_\w*(?<!un)lock\(")
+SHARED = re.compile(r"atomic_(fetch_|\w+_fetch|exchange|compare|flag_test|test_and)|__sync_|uatomic_(?!read|set|load|store)|"
+                    r"pthread_(mutex|rwlock|spin)_\w*(?<!un)lock\(")
 DEFINITION = re.compile(r"(?:[a-z][^(]*\b)(\w+)\(|#define (\w+)")
 
 
