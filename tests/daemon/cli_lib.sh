@@ -63,7 +63,7 @@ skip() {
 }
 have() { command -v "$1" > /dev/null; }
 # Whatever its exit status, because a test may leave a disk broken. mock/lib.sh replaces it.
-stop_daemons() { [ -z "$daemon" ] || ! kill -0 "$daemon" 2> /dev/null || finish TERM; }
+stop_daemons() { [ -z "$daemon" ] || ! kill -CONT "$daemon" 2> /dev/null || finish TERM; }
 # Prints the counts and ends the test. LeakSanitizer checks only a daemon that stops in order.
 result() {
 	if [ $failed = 0 ] && grep -qsF __asan_init "$B/holdfastd"; then

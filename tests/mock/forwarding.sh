@@ -18,6 +18,8 @@ session 1 a && session 2 a
 rounds 2 2 && gateway_freeze 2 && rounds 1 2 && beat_of 2
 ok "a message with a wrong token is dropped" forwarded empty 999 "${beat}" 0x11
 TOKEN='' ok "and so is one without a token" forwarded empty 999 "${beat}" 0x11
+token_line "${beat}" 0123456789abcdef
+ok "and one with the token of a former gateway of that name" forwarded empty 999 "${beat}" 0x11
 token_line "${beat}"
 ok "a change is executed" forwarded "status 00" 1001 "${beat}" 0x11
 ok "and a second one" forwarded "status 00" 1002 "${beat}" 0x22

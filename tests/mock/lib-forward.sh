@@ -4,12 +4,12 @@
 
 # forwarded ANSWER NUMBER BEAT KEY [UUID]. Gateway 2 numbers its own messages from 1.
 forwarded() { python3 tests/mock/forward.py "${C}" "${@:2}" > "${out}" 2> "${err}" && [[ $(< "${out}") = "$1" ]]; }
-# token_line BEAT: the table says that gateway 2 has $TOKEN since that heartbeat, and gateway 1 has read it.
+# token_line BEAT [ID]: the table says that gateway 2 has $TOKEN since that heartbeat, and gateway 1 has read it.
 token_line() {
 	local id hash
 	read -r _ id _ < "${C}/holdfast.hv@gw.gw2"
 	read -r hash _ < <(printf %s "${TOKEN}" | sha256sum)
-	printf '1 %s %s %s' "${id}" "$1" "${hash}" > "${C}/holdfast.hv@key.gw2"
+	printf '1 %s %s %s' "${2:-${id}}" "$1" "${hash}" > "${C}/holdfast.hv@key.gw2"
 	rounds 1 2
 }
 export TOKEN=0123456789abcdef0123456789abcdef
