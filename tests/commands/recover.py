@@ -685,6 +685,8 @@ class Ssh(RecoverTest):
     def test_the_key_survives_with_the_disks(self):
         self.lose("data/second.img")
         self.is_refused("give it as another source", self.data)
+        owned = [owner["path"] for owner in self.plan(self.data, self.to)["owners"]]
+        self.assertEqual((str(self.data) in owned, [path for path in owned if "backups" in path]), (True, []))
         self.recover(self.data, self.to, RESTARTED)
         self.assertEqual(self.values(), [2, 1, 2])
 
