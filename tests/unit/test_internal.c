@@ -19,14 +19,14 @@ static uint32_t begin(enum io_op op, uint64_t off)
 					       : c.status;
 }
 
-/* Also frees the world. */
+/* Also frees the disk. No command has run, so the world has no other memory. */
 static void expect_at(uint64_t off, uint32_t of_reads, uint32_t of_changes)
 {
 	CU_ASSERT_EQUAL(begin(IO_READ, off), of_reads);
 	CU_ASSERT_EQUAL(begin(IO_EXTENT, off), of_reads);
 	for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++)
 		CU_ASSERT_EQUAL(begin(changes[i], off), of_changes);
-	world_fini(&world);
+	free(world.disk);
 }
 
 static void test_range(void)
