@@ -8,6 +8,7 @@
 #include <isa-l/crc.h>
 #include <linux/fs.h>
 #include <stdalign.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
@@ -32,6 +33,8 @@ enum {
 	TABLE_BYTES = ENTRIES * ENTRY_BYTES,
 	MBR_RECORD_AT = 446,
 	MBR_SIGNATURE_AT = 510,
+	MBR_PROTECTIVE = 0xee,
+	CHECKED_BYTES = 128 << 10, /* of the partition; the superblock of btrfs is at 64 KiB */
 };
 
 /* These three are little-endian. */
@@ -169,18 +172,62 @@ bool label_is_present(const uint8_t start[LABEL_START_BYTES])
 	return parse_start(start, &label) != -ENODATA;
 }
 
-bool label_peek(int fd, bool *missing)
+/* start: CHECKED_BYTES, which it overwrites. wipefs leaves the record without its signature. */
+static enum label_state judge_partition(uint8_t *start)
 {
-	uint8_t start[LABEL_START_BYTES];
-	const struct iovec all = { start, sizeof(start) };
+	const bool has_signature =
+		start[MBR_SIGNATURE_AT] == 0x55 && start[MBR_SIGNATURE_AT + 1] == 0xaa;
+	struct mbr_record record;
+
+	memcpy(&record, start + MBR_RECORD_AT, sizeof(record));
+	if (record.type == MBR_PROTECTIVE) {
+		memset(start + MBR_RECORD_AT, 0, sizeof(record));
+		memset(start + MBR_SIGNATURE_AT, 0, 2);
+	}
+	if (start[0] || memcmp(start, start + 1, CHECKED_BYTES - 1) != 0)
+		return LABEL_FORMATTED;
+	return has_signature ? LABEL_INTACT : LABEL_UNGUARDED;
+}
+
+int label_read_partition(int fd, uint64_t data_offset, enum label_state *state)
+{
+	const uint64_t at = data_offset - PARTITION_TO_DATA;
+	uint8_t *start = aligned_alloc(SECTOR_MAX, CHECKED_BYTES);
+	int err;
+
+	/* A write through the partition's own device has passed by this cache. */
+	(void)posix_fadvise(fd, 0, (off_t)data_offset, POSIX_FADV_DONTNEED);
+	err = start ? read_all(fd, start, CHECKED_BYTES, at) : -ENOMEM;
+	if (!err)
+		*state = judge_partition(start);
+	free(start);
+	return err;
+}
+
+static bool peek(int fd, uint8_t *data, size_t len, uint64_t off)
+{
+	if (preadv2(fd, &(struct iovec){ data, len }, 1, (off_t)off, RWF_NOWAIT) == (ssize_t)len)
+		return true;
+	(void)posix_fadvise(fd, (off_t)off, (off_t)len, POSIX_FADV_WILLNEED);
+	return false;
+}
+
+bool label_peek(int fd, uint64_t data_offset, enum label_state *state)
+{
+	uint8_t *start = malloc(CHECKED_BYTES);
+	bool known;
 
 	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
-	if (preadv2(fd, &all, 1, 0, RWF_NOWAIT) == sizeof(start)) {
-		*missing = !label_is_present(start);
-		return true;
+	known = start && peek(fd, start, LABEL_START_BYTES, 0);
+	if (known && !label_is_present(start)) {
+		*state = LABEL_MISSING;
+	} else if (known) {
+		known = peek(fd, start, CHECKED_BYTES, data_offset - PARTITION_TO_DATA);
+		if (known)
+			*state = judge_partition(start);
 	}
-	(void)posix_fadvise(fd, 0, sizeof(start), POSIX_FADV_WILLNEED);
-	return false;
+	free(start);
+	return known;
 }
 
 /* ---- writing --------------------------------------------------------------------------------- */
@@ -215,19 +262,34 @@ static void put_partition(uint8_t *table, const struct label *label, uint64_t se
 	memcpy(table, &entry, sizeof(entry));
 }
 
-static int write_protective_mbr(int fd, uint64_t device_size, uint64_t sector)
+static ssize_t pwrite_dsync(int fd, const void *data, size_t len, off_t off)
+{
+	return pwritev2(fd, &(struct iovec){ (void *)data, len }, 1, off, RWF_DSYNC);
+}
+
+/* For the size bytes from `at` on. */
+static int write_protective_mbr(int fd, uint64_t at, uint64_t size, uint64_t sector)
 {
 	const struct mbr_record record = {
 		.first_chs = { 0, 2, 0 },
-		.type = 0xee,
+		.type = MBR_PROTECTIVE,
 		.last_chs = { 0xff, 0xff, 0xff },
 		.first = htole32(1),
-		.sectors = htole32((uint32_t)MIN(device_size / sector - 1, UINT32_MAX)),
+		.sectors = htole32((uint32_t)MIN(size / sector - 1, UINT32_MAX)),
 	};
 	alignas(SECTOR_MAX) uint8_t data[SECTOR_MAX] = { [MBR_SIGNATURE_AT] = 0x55, 0xaa };
 
 	memcpy(data + MBR_RECORD_AT, &record, sizeof(record));
-	return write_all(fd, data, sector, 0);
+	return write_all_with(pwrite_dsync, fd, data, sector, at);
+}
+
+int label_guard(int fd, uint64_t data_offset)
+{
+	const uint64_t at = data_offset - PARTITION_TO_DATA;
+	uint64_t size = 0, sector = 0;
+
+	return read_geometry(fd, &size, &sector)
+		       ?: write_protective_mbr(fd, at, (size / MIB - 1) * MIB - at, sector);
 }
 
 /* Writes one of the two copies. Its header is not durable before all that was written earlier. */
@@ -266,7 +328,7 @@ static int write_tail_and_head(int fd, const struct label *label, uint64_t secto
 {
 	return zero_range(fd, label->device_size - LABEL_MARGIN, label->device_size)
 		       ?: write_gpt(fd, label, sector, false)
-		       ?: write_protective_mbr(fd, label->device_size, sector)
+		       ?: write_protective_mbr(fd, 0, label->device_size, sector)
 		       ?: write_gpt(fd, label, sector, true);
 }
 
@@ -285,7 +347,7 @@ int label_write(int fd, uint64_t data_offset)
 		return -errno;
 	memcpy(label.guid, magic, sizeof(magic));
 	label.guid[sizeof(magic)] = FORMAT;
-	err = zero_range(fd, 0, data_offset) ?: write_tail_and_head(fd, &label, sector);
+	err = zero_range(fd, 0, data_offset) ?: label_guard(fd, data_offset) ?: write_tail_and_head(fd, &label, sector);
 	/* The kernel may still have former partitions. If we may not do this, udev does. */
 	if (!err)
 		(void)ioctl(fd, BLKRRPART);

@@ -11,8 +11,9 @@
  *	AlternateLBA	the device's last sector when the label was written
  *
  * The one partition, "Holdfast LUN", reaches from FirstUsableLBA to 1 MiB before the device's end.
- * A multipath device has none, because kpartx would map it and so lock the device. The rest of both
- * margins has zeroes.
+ * A multipath device has none, because kpartx would map it and so lock the device. The partition
+ * begins with a protective MBR of its own, without which pvcreate and mkfs would take it for unused.
+ * Version 0.9.0 wrote none, and ignores it. The rest of both margins has zeroes.
  *
  * Sizes and offsets are bytes. Functions return 0 or -errno. Any thread that may block.
  */
@@ -49,8 +50,20 @@ uint64_t label_choose_offset(const struct blockdev *dev, uint64_t needed);
 int label_read(int fd, struct label *out);
 /* Whether a device or an image that begins with these bytes has a label, of any format. */
 bool label_is_present(const uint8_t start[LABEL_START_BYTES]);
-/* Sets *missing from the page cache. Or it starts a read, and returns false without waiting. */
-bool label_peek(int fd, bool *missing);
+
+enum label_state {
+	LABEL_INTACT,
+	LABEL_UNGUARDED, /* its partition lacks the protective MBR */
+	LABEL_FORMATTED, /* another program has written to the start of its partition */
+	LABEL_MISSING,
+};
+/* The state of the partition of a device that has a label. fd may have O_DIRECT. */
+[[nodiscard]] int label_read_partition(int fd, uint64_t data_offset, enum label_state *state);
+/* Sets *state from the page cache. Or it starts a read, and returns false without waiting. */
+bool label_peek(int fd, uint64_t data_offset, enum label_state *state);
+/* Repairs LABEL_UNGUARDED, durably. fd may have O_DIRECT. */
+[[nodiscard]] int label_guard(int fd, uint64_t data_offset);
+
 /* Gives the device a new label, durably. It overwrites both margins, and nothing between them. */
 int label_write(int fd, uint64_t data_offset);
 /* Adapts the label of a device that has grown. Call it before hosts get the new space. */

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Block devices with Holdfast's label: hosts get the right bytes by every way, and the server's tools find none of them."""
+import contextlib
 import json
 import os
 import pathlib
@@ -141,6 +142,16 @@ class Adding(LabelTest):
         self.assertEqual(signatures(self.first), {"gpt", "PMBR"})
         mkfs = subprocess.run(["mkfs.xfs", self.first], capture_output=True, text=True, check=False)
         self.assertIn("appears to contain a partition table", mkfs.stderr)
+
+    def test_the_data_of_a_former_lun(self):
+        for at in MARGIN + 1024, MARGIN + SIZE - 1024:
+            self.add(self.first, "--erase")
+            self.host_does("new", "fill", (at - MARGIN) // 512, 512, 5)
+            self.text("lun", "remove", "--force", "new")
+            write(self.first, 0, bytes(MARGIN))
+            write(self.first, MARGIN + SIZE, bytes(MARGIN))
+            self.assertIn("contains data", self.refused(1, "refused", "lun", "add", "kvm", "other", f"path={self.first}"))
+            self.assertIn("contains data", self.holdfast("storage", "replace", "--dry-run", f"second={self.first}").err)
 
     def test_a_drive_with_data(self):
         write(self.first, 5 * M, b"no sample is taken here")
@@ -303,6 +314,37 @@ class Serving(LabelTest):
         self.assertEqual(self.problems(), set())
         self.assert_label(self.first)
         self.assert_ends(self.first, MARGIN, 5)
+
+    @contextlib.contextmanager
+    def partition(self):
+        """A copy of its start, which is written back. The device has no node for it."""
+        copy, start = self.dir / "partition", read(self.first, M, M)
+        copy.write_bytes(start)
+        os.truncate(copy, 62 * M)
+        yield copy
+        if read(copy, 0, M) != start:
+            write(self.first, M, read(copy, 0, M))
+
+    def test_the_partition_looks_used(self):
+        for prepare in lambda: None, lambda: write(self.first, M, bytes(512)), lambda: write(self.first, M + 510, bytes(2)):
+            prepare()  # as version 0.9.0 and wipefs leave it
+            soon(lambda: read(self.first, M + 510, 2) == b"\x55\xaa")
+            with self.partition() as device:
+                mkfs = subprocess.run(["mkfs.xfs", device], capture_output=True, text=True, check=False)
+            self.assertIn("appears to contain a partition table", mkfs.stderr)
+            self.assertEqual(self.problems(), set())
+        self.assert_ends(self.first, MARGIN, 5)
+
+    def test_a_formatted_partition(self):
+        for tool in ["mkfs.ext4", "-qF"], ["mkswap", "-q"]:
+            self.text("lun", "offline", "--force", "new")
+            with self.partition() as device:
+                run(*tool, device)
+            self.text("lun", "online", "new")
+            self.assertEqual((self.luns()["new"]["state"], self.problems()), ("ready", {("drive_formatted", "new", "critical")}))
+            self.refused(1, "needs_force", "storage", "relabel", "new")
+            self.text("storage", "relabel", "--force", "new")
+            soon(lambda: not self.problems())
 
     def test_every_argument_of_relabel(self):
         self.enterContext(mock.patch.dict(VALID, LUN="kvm/7"))

@@ -14,6 +14,7 @@
 #include "backends/blockdev_fua.h"
 #include "backends/filter/filter.h"
 #include "backends/file/file.h"
+#include "target/runtime/io/drbd_flush.h"
 #include "tests/unit/backend_suite.h"
 
 enum { BLOCK = 4096, MANY = 64, SIZE = 1 << 20 };
@@ -329,6 +330,32 @@ static void test_disk_with_fua(void)
 	file_end(be);
 }
 
+/* Whether a file on DRBD waits for the peer, if the pair's monitor has written this report. */
+static bool waits_for_peer(unsigned local, const char *report)
+{
+	char name[] = "/tmp/holdfast-pair-XXXXXX";
+	const int fd = mkstemp(name);
+	struct file f = { .engine = FILEIO_AIO, .sync.one_step = true };
+
+	CU_ASSERT(fd >= 0 && dprintf(fd, "%s", report) >= 0 && !close(fd));
+	setenv("HOLDFAST_PAIR_WARNINGS", name, 1);
+	file_durable_choose(&f, FUA_CACHE | FUA_REPLICATED | local);
+	file_durable_follow_peer(&f, drbd_peer_is_safe);
+	unlink(name);
+	return f.steps == STEPS_NONE;
+}
+
+static void test_the_peer_is_awaited_unless_both_disks_are_safe(void)
+{
+#define VALID "{\"valid_until_s\": 4000000000"
+	CU_ASSERT_FALSE(waits_for_peer(0, VALID ", \"peer_has_volatile_cache\": false}"));
+	CU_ASSERT(waits_for_peer(FUA_NATIVE, VALID ", \"peer_has_volatile_cache\": false}"));
+	CU_ASSERT(waits_for_peer(0, VALID ", \"peer_has_volatile_cache\": true}"));
+	CU_ASSERT(waits_for_peer(0, VALID "}"));
+	CU_ASSERT(waits_for_peer(0, "{\"valid_until_s\": 0, \"peer_has_volatile_cache\": false}"));
+	CU_ASSERT(waits_for_peer(0, ""));
+}
+
 static void test_choice(void)
 {
 	static const struct {
@@ -338,7 +365,7 @@ static void test_choice(void)
 		{ 0, STEPS_ALL, STEPS_ALL, STEPS_ALL },
 		{ FUA_CACHE | FUA_NATIVE, STEPS_ALL, STEPS_ALL, STEPS_NONE },
 		{ FUA_CACHE | FUA_EMULATED, STEPS_FEW, STEPS_FEW, STEPS_NONE },
-		{ FUA_CACHE | FUA_REPLICATED, STEPS_ALL, STEPS_ALL, STEPS_ALL },
+		{ FUA_CACHE | FUA_REPLICATED, STEPS_NONE, STEPS_ALL, STEPS_ALL },
 		{ FUA_CACHE | FUA_NATIVE | FUA_REPLICATED, STEPS_NONE, STEPS_ALL, STEPS_ALL },
 		{ FUA_CACHE | FUA_EMULATED | FUA_REPLICATED, STEPS_NONE, STEPS_ALL, STEPS_ALL },
 		{ FUA_CACHE | FUA_UNTESTED | FUA_REPLICATED, STEPS_NONE, STEPS_NONE, STEPS_NONE },
@@ -521,10 +548,19 @@ static void test_filters(void)
 int main(void)
 {
 	static const struct unit_test tests[] = {
-		UNIT(test_buffered),	    UNIT(test_direct),	     UNIT(test_flush_waits),
-		UNIT(test_steps_are_noted), UNIT(test_direct_fails), UNIT(test_disk_fails),
-		UNIT(test_write_fails),	    UNIT(test_sync_fails),   UNIT(test_filters),
-		UNIT(test_disk_with_fua),   UNIT(test_choice),	     UNIT(test_error_without_cache),
+		UNIT(test_buffered),
+		UNIT(test_direct),
+		UNIT(test_flush_waits),
+		UNIT(test_steps_are_noted),
+		UNIT(test_direct_fails),
+		UNIT(test_disk_fails),
+		UNIT(test_write_fails),
+		UNIT(test_sync_fails),
+		UNIT(test_filters),
+		UNIT(test_disk_with_fua),
+		UNIT(test_choice),
+		UNIT(test_the_peer_is_awaited_unless_both_disks_are_safe),
+		UNIT(test_error_without_cache),
 	};
 
 	return suite_run("backend_durable", tests, sizeof(tests) / sizeof(tests[0]), DRIVER_AUTO);

@@ -515,6 +515,13 @@ const struct problem_row problem_rows[PROBLEM_KINDS] = {
 	  "corrupts the disk, too. An admission covers all disks of the host.",
 	  { CMD_ADMIT },
 	  .at_once = true },
+	[PROBLEM_HOST_OUTDATED_IDLE] = { "host_outdated/idle", PART_HOSTS,
+	  "Host %s has not created a new device since the data of its disk was replaced",
+	  "If the host has kept its device, its writes to this disk will be refused.",
+	  "On the host, detach the disk if you have not done so, and rescan. Admit the host only "
+	  "if it had unmounted the disk before the data was replaced. An admission covers all "
+	  "disks of the host.",
+	  { CMD_ADMIT } },
 	[PROBLEM_HOST_OUTDATED_NUMBER] = { "host_outdated/number", PART_HOSTS,
 	  "Host %s uses the device of another disk",
 	  "A LUN number leads to another disk than before. The host reads the wrong disk, and its "
@@ -699,6 +706,12 @@ const struct problem_row problem_rows[PROBLEM_KINDS] = {
 	  "Find out what has written to the device on this server. If it was only wiped, write the "
 	  "label again; the data stays. If it was formatted, restore the disk.",
 	  { { "write the label", "holdfast storage relabel %s" }, CMD_REPLACE } },
+	[PROBLEM_DRIVE_FORMATTED] = { "drive_formatted", PART_STORES,
+	  "The partition on the device of %s was formatted",
+	  "The partition holds the hosts' data, which may have been overwritten.",
+	  "Stop using the partition on this server. Check the disk on a host, or restore it. Then "
+	  "write the label again, which removes the other signature.",
+	  { { "write the label", "holdfast storage relabel --force %s" }, CMD_REPLACE } },
 	[PROBLEM_DRIVE_GROUP_CLASH] = { "drive_group_clash", PART_STORES,
 	  "A volume group on %s has the name of one of this server's",
 	  "The next boot can stop, or mount the host's volumes in place of the server's.",

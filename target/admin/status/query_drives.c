@@ -2,6 +2,7 @@
 #include "target/admin/status/query_drives.h"
 
 #include "backends/backend.h"
+#include "backends/label.h"
 #include "target/config/group_clashes.h"
 #include "target/runtime/base/json.h"
 #include "target/admin/health/problem_list.h"
@@ -17,11 +18,18 @@ void query_drives_check(struct problem_list *problems, const struct query_lu *v,
 
 		if (!l || !l->path)
 			continue;
-		if (backend_lacks_label(q->lu->be))
+		if (backend_label_state(q->lu->be) == LABEL_MISSING)
 			problem_raise(problems,
 				      &(struct problem){ PROBLEM_DRIVE_LABEL_MISSING, l->name,
 							 .critical = true },
 				      "LUN %s: its device has lost its label", l->name);
+		if (backend_label_state(q->lu->be) == LABEL_FORMATTED)
+			problem_raise(
+				problems,
+				&(struct problem){ PROBLEM_DRIVE_FORMATTED, l->name,
+						   .critical = true },
+				"LUN %s: the partition on its device was formatted on this server",
+				l->name);
 		if (!l->data_offset && json_has_text(clashes, l->path))
 			problem_raise(problems,
 				      &(struct problem){ PROBLEM_DRIVE_GROUP_CLASH, l->name,

@@ -15,6 +15,12 @@ enum { DRBD_MAJOR = 147 };
 bool file_on_drbd(int fd);
 
 /*
+ * Whether the peer's disk is known to have no volatile cache, so that a flush need not reach it. The
+ * monitor of the pair says so (pair_report.h).
+ */
+bool drbd_peer_is_safe(void);
+
+/*
  * Call this after a sync of the file fd. It writes a block to an unnamed file in the same
  * directory. *scratch is -1 at first, and keeps that file open; the caller closes it. Returns 0 or
  * -errno.

@@ -33,7 +33,8 @@ bool device_examine_with_data(const char *path, const struct config *c, struct d
 bool device_examine_to_grant(const char *path, const struct config *c, struct device_verdict *v);
 /*
  * Whether it has no partitions, no signature and blank samples; behind Holdfast's label, whether
- * the disk has. With a data_offset, all that a new label would overwrite must be blank too.
+ * the disk has. With a data_offset, all that a new label would overwrite, and both ends of the
+ * disk behind it, must be blank too.
  */
 bool device_is_empty(const char *path, uint64_t data_offset, struct device_verdict *v);
 /* Whether it has no signature besides the remains of a wiped GPT. */

@@ -183,6 +183,7 @@ static bool check_not_reused(const struct config *c, const struct config_lun *l,
 bool drive_relabel(const struct config *c, const struct config_lun *l,
 		   const struct txn_options *options, struct txn_error *e)
 {
+	enum label_state state = LABEL_INTACT;
 	struct store s;
 	int err;
 
@@ -195,8 +196,18 @@ bool drive_relabel(const struct config *c, const struct config_lun *l,
 	if (!look_answers(l->path, LOOK_REFUSE_MS) || !device_at(l->path))
 		return txn_fail(e, TXN_BACKEND, "%s is not a block device that answers", l->path);
 	err = store_open(&s, config_place(l), O_RDONLY, STORE_STRICT);
-	if (!err)
+	if (!err) {
+		err = label_read_partition(s.fd, l->data_offset, &state);
 		close(s.fd);
+	}
+	if (state == LABEL_FORMATTED && !options->force)
+		return txn_fail_advice(
+			e, TXN_NEEDS_FORCE,
+			"check the disk on a host, or restore it. --force writes the "
+			"label anyway",
+			"the partition on %s was formatted", l->path);
+	if (state == LABEL_FORMATTED)
+		err = -ENODATA;
 	if (err && err != -ENODATA && !(err == -ERANGE && options->force))
 		return txn_fail(e, TXN_REFUSED, "%s: %s", l->path, store_error_text(err));
 	if (err && !check_not_reused(c, l, options->force, e))

@@ -43,6 +43,7 @@ class Report:
     logged_in: bool | None = None  # whether a host has a session; valid while serving
     shortcomings: list[str] = dataclasses.field(default_factory=list)  # why backups or the API would fail on this standby
     module_fault: str | None = None  # see replica.module_fault()
+    volatile_cache: bool = True  # unless the disks of this server are known to have none
 
     def encode(self) -> str:
         return urllib.parse.quote(json.dumps(dataclasses.asdict(self), separators=(",", ":")), safe="{}[]:,")

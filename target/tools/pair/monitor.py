@@ -13,8 +13,9 @@ multipath hides a lost path from the hosts, whereas a move stalls them all.
 
 A second thread runs the slower checks. It gives the daemon their result in /run/holdfast-pair.json, whose members may only be added:
 
-    valid_until_s  in CLOCK_MONOTONIC
-    warnings       as in `holdfast pair status`
+    valid_until_s            in CLOCK_MONOTONIC
+    warnings                 as in `holdfast pair status`
+    peer_has_volatile_cache  false only if the other server reports that its disks have none
 """
 from __future__ import annotations
 
@@ -107,8 +108,10 @@ def compare(own: Report, peer: Report | None, steady: bool, lasting: bool) -> No
             own.lead = min(own.lead + 1, limit)
 
 
-def write_warnings(warnings: list[dict[str, typing.Any]]) -> None:
-    system.write(WARNINGS, json.dumps({"valid_until_s": int(time.monotonic()) + VALID_S, "warnings": warnings}), 0o644)
+def write_warnings(warnings: list[dict[str, typing.Any]], peer: Report | None = None) -> None:
+    report = {"valid_until_s": int(time.monotonic()) + VALID_S, "warnings": warnings,
+              "peer_has_volatile_cache": peer is None or peer.volatile_cache}
+    system.write(WARNINGS, json.dumps(report), 0o644)
 
 
 def record_growth(volume_size: int, replicated: bool) -> None:
@@ -183,7 +186,7 @@ class Monitor:
         # A problem that only one check finds belongs to a transition.
         earlier = {(problem.kind, problem.subject) for problem in self.problems}
         lasting = [dataclasses.asdict(problem) for problem in problems if (problem.kind, problem.subject) in earlier]
-        write_warnings(lasting)
+        write_warnings(lasting, read_reports().get(cluster.peer))
         self.problems, self.checked = problems, time.monotonic()
         # On an overloaded server, the checks must not compete with a failover.
         pause = min(SETTLE_S + 3 * (time.monotonic() - begin), CHECK_S)
@@ -246,6 +249,7 @@ class Monitor:
         reached = neighbors.reached(list(own.hosts), links)
         own.reach = [len({own.hosts[address] for address in reached}), len(reached), len(links)]
         own.disk_size, own.volume_size = system.device_size(self.disk), system.device_size(cluster.volume().get("device", ""))
+        own.volatile_cache = system.may_have_volatile_cache(self.disk)
         drbd = self.drbd_state()
         own.disk = drbd.disk if drbd else None
         now, outage = time.monotonic(), peer is not None and own.reach[0] > peer.reach[0] == 0

@@ -179,6 +179,16 @@ def disks_below(device: pathlib.Path) -> typing.Iterator[pathlib.Path]:
             yield from disks_below(each)
 
 
+def may_have_volatile_cache(path: str) -> bool:
+    """False only if each disk below this block device reports that it has none."""
+    try:
+        number = os.stat(path).st_rdev
+    except OSError:
+        return True
+    device = pathlib.Path(os.environ.get("HOLDFAST_SYSFS", "/sys"), f"dev/block/{os.major(number)}:{os.minor(number)}")
+    return any(read_text(disk / "queue/write_cache").strip() != "write through" for disk in disks_below(device))
+
+
 def is_local_file(path: str) -> bool:
     """Whether its file system is of a type that only one server can mount. Does not touch the file, because a share may hang."""
     mounts = [line.split() for line in read_text(pathlib.Path("/proc/mounts")).splitlines()]
