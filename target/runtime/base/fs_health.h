@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Whether a mounted file system has stopped after an error. The answer comes from the kernel's
- * memory, so asking neither loads a drive nor wakes it. Any thread that may block.
+ * memory, so asking neither loads a drive nor wakes it, unless an ext4 has recorded errors. Any
+ * thread that may block.
  */
 #ifndef TARGET_BASE_FS_HEALTH_H
 #define TARGET_BASE_FS_HEALTH_H
