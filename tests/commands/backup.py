@@ -472,6 +472,13 @@ class Files(InPlace, WithVersion):
 
 
 class Device(OnDevice, InPlace, WithVersion):
+    def test_a_device_is_trusted_only_while_it_is_open(self):
+        self.text("upgrade")
+        self.assertEqual(self.backup(), (0, 0))
+        self.text("lun", "offline", "--force", "disk")
+        self.text("lun", "online", "disk")
+        self.assertEqual(self.backup(), (self.SIZE // BLOCK + 1, 0))
+
     def test_a_replacement_must_be_named(self):
         self.text("lun", "offline", "--force", "disk")
         for name, size, error in ("small", 4 * M, "but the backup has"), ("large", 9 * M, None):

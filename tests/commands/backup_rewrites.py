@@ -99,6 +99,13 @@ class Rewrites(WithVersion):
         self.text("status", "--check")
         self.assertEqual(self.events("backup_released"), [f"version disk@{clean} is no longer held"])
 
+    def test_a_run_prints_all_its_warnings(self):
+        self.night(1)
+        shutil.rmtree(self.repository / "disk")
+        self.set_time(self.now + 1)
+        said = self.holdfast("backup", "run", "--release", "disk@20200101-000000", "job").err
+        self.assertEqual((said.count("start anew"), said.count("does not exist")), (1, 1), said)
+
     def test_a_release_ends_the_series_of_warnings(self):
         self.text("backup", "set", "job", "keep_last=99")
         self.night(1)
