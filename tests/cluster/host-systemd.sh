@@ -108,4 +108,18 @@ said=$(connect b $both)
 [[ $said != *"move the volume group"* ]] || fail "LVM started on a single path: $said"
 guest b 'wait_for test -b /dev/vms/web; /hf/stamp-dev check /dev/vms/web /hf/ledger'
 expect "users of the paths" "$(holders b)" mpath
+guest_kill b
+
+say "a host boots while the LUN is offline, and uses it afterwards with no manual step"
+holdfast lun offline --force vms >/dev/null
+boot c
+holdfast host script "$(iqn c)" address=$both >"$HF_RUN/share/connect.sh"
+systemd_says c 'sh /hf/connect.sh --wait=1 || :
+	polling() { [ $(systemctl list-units --no-legend "holdfast-attach@*" | wc -l) = 2 ]; }; wait_for polling
+	udevadm settle; vgs'
+holdfast lun online vms >/dev/null
+systemd_says c 'wait_for test -b /dev/vms/web; /hf/stamp-dev check /dev/vms/web /hf/ledger
+	ready() { [ $(multipathd show paths raw format "%t %T" | grep -c "^active ready") = 4 ]; }; wait_for ready
+	blkdiscard -f /dev/vms/web'
+expect "users of the paths" "$(holders c)" mpath
 say "done"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The server starts, but cannot open a disk. Meanwhile a host with multipath reconnects under I/O, and the second time it boots. It
-# must use the disk when that is ready, without a rescan. A host that boots while the disk is offline must not hang in vgs.
+# must use and trim the disk when that is ready, without a rescan. A host that boots while the disk is offline must not hang in vgs.
 # shellcheck source=/dev/null disable=SC2016,SC2154 # guests expand their commands; lib.sh has the variables
 . "$(dirname "$0")/lib.sh"
 . "${HF_DIR}/lib-multipath.sh"
@@ -63,7 +63,8 @@ start_without_disk
 host_reboots 524288
 return_disk
 paths a 2
-guest a 'fio --name=a --filename=/dev/mapper/mpatha --offset=248M --size=8M --rw=write --direct=1 --verify=crc32c --minimal'
+guest a 'fio --name=a --filename=/dev/mapper/mpatha --offset=248M --size=8M --rw=write --direct=1 --verify=crc32c --minimal
+	blkdiscard -f -o 248M -l 8M /dev/mapper/mpatha'
 
 say "the host boots while the disk is offline"
 server 'holdfast lun offline --force shared'

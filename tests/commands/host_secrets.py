@@ -259,7 +259,7 @@ class LinuxScript(CommandTest):
         self.assertFalse(conf.exists())
         (self.etc / "iscsi/holdfast.conf").write_text("multipath=no\n")
         self.says(0, script)
-        self.assertEqual(self.files("udev/*/*"), "")
+        self.assertNotIn("multipath", self.files("udev/*/*"))
 
     def test_a_check_and_a_repeat_change_nothing(self):
         script = self.two_portals()
@@ -411,7 +411,20 @@ class LinuxScript(CommandTest):
         boot()
         self.assertEqual(after_boot(discovered), sorted(discovered.splitlines()))
         self.says(0, self.text("host", "script", "a"))
-        self.assertIn("node.discovery_type = static", record.read_text())
+        self.assertNotIn("node.discovery_type", record.read_text())
+        record.write_text(record.read_text() + "node.discovery_type = static\n")  # which open-iscsi 2.1.9 to 2.1.11 cannot delete
+        self.says(0, self.text("host", "script", "a"))
+        self.assertNotIn("node.discovery_type", record.read_text())
+
+    def test_a_record_without_a_tag(self):
+        secret = self.json("secret", "set", "a", "--generate")["secret"]
+        self.says(0, self.text("host", "script", "a"), UNTAGGED="yes")
+        record, = self.etc.glob("iscsi/nodes/*/*")
+        own = record.read_text()
+        self.assertIn(secret, own)
+        record.write_text("node.discovery_type = send_targets\n")
+        subprocess.run(["sh", "etc/iscsi/holdfast-records.sh"], cwd=self.root, check=True, capture_output=True)
+        self.assertEqual(sorted(record.read_text().splitlines()), sorted(own.splitlines()))
 
     def test_a_restored_record_no_longer_belongs_to_the_discovery(self):
         script = self.text("host", "script", "a")
@@ -507,6 +520,12 @@ class StandardInput(CommandTest):
         self.assertIn("Windows accepts only", shown)
         self.assertRegex(self.config.read_text(), r'(?s) secret: "?first-0123456\b.*mutual_secret: "?second-0123456789\b')
         self.assertEqual(self.json("target", "show", "kvm")["targets"][0]["alias"], "-")
+
+    def test_every_way_in_names_a_pasted_blank(self):
+        said = "a blank at its beginning or end"
+        self.assertIn(said, self.text(*self.KEYS, stdin="first-0123456 \nsecond-0123456\n"))
+        self.assertIn(said, self.text("secret", "set", "a", "--user", "a", stdin=" third-0123456\n"))
+        self.assertIn(said, self.text("reload"))
 
     def test_an_empty_line_removes_no_secret(self):
         done = self.holdfast(*self.KEYS, "auth.previous_secret=-", stdin="first-0123456\n\nthird-0123456\n")

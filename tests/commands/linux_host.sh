@@ -3,7 +3,7 @@
 # The programs of a Linux host for host_secrets.py, selected by the name of a link. Their state is in the working directory,
 # which also has etc/ and sys/. Each target has one disk, of $VENDOR. Logins fail at the portal $DOWN, and with $BUSY no map can be made.
 # The operating system is on the disk $SYSTEM. The disks have $RESERVATION, and multipathd has $KEY.
-# sg_persist fails $FAILING_QUERIES times in a row. New records have node.session.scan = $SCAN.
+# sg_persist fails $FAILING_QUERIES times in a row. New records have node.session.scan = $SCAN, and with $UNTAGGED no tag.
 # tests/cluster/host-{script,systemd}.sh have the real programs.
 put() { mkdir -p "${1%/*}" && echo "$2" >"$1"; }
 
@@ -62,6 +62,7 @@ dmesg*) printf '[1.0] %s\n' "Command line: iscsi_password=${SECRET:-}" ' connect
 	echo "$*" >>arguments
 	target=$4 portal=$6 address=${6%:*}
 	record=etc/iscsi/nodes/$4/$address,${6##*:}/default
+	[ -z "${UNTAGGED:-}" ] || record=${record%,*}
 	shift 6
 	node "$@" ;;
 'systemctl is-enabled'*) [ -e "etc/enable/$3" ] ;;

@@ -170,7 +170,9 @@ each_record() {
 	found=''
 	for address in $(printf '%s\n' "$record" | sed -n 's/^node.conn.0..address = //p' | sort -u); do
 		for database in /etc/iscsi /var/lib/iscsi; do
-			for file in "$database/nodes/$target/$address,${portal##*:}"/*; do
+			# A record without a portal group tag is the file ADDRESS,PORT.
+			file=$database/nodes/$target/$address,${portal##*:}
+			for file in "$file"/* "${file%,*}"; do
 				[ -f "$file" ] || continue
 				found=yes
 				"$@" || return
@@ -210,10 +212,11 @@ update_record() {
 }
 
 # The copy is of a static record, so a record of another type shows a later discovery. The
-# deletion of a discovery deletes each record to which it still has a link.
+# deletion of a discovery deletes each record to which it still has a link. Static is the default,
+# and open-iscsi 2.1.9 to 2.1.11 cannot delete a record that has the word.
 copy_record() {
-	! grep -Eqx 'node.discovery_type = (send_targets|isns)' "$file" ||
-		write_key node.discovery_type static || return
+	! grep -Eqx 'node.discovery_type = (send_targets|isns|static)' "$file" ||
+		write_key node.discovery_type '' || return
 	name=${file#"$database/nodes/"}
 	copy=$copies/$name
 	rm -f "$database"/send_targets/*/"$(echo "$name" | tr / ,)"
@@ -297,7 +300,8 @@ install_records_service() {
 umask 077
 # put DIRECTORY FILE: replaces the file with the standard input, through that directory.
 put() { cat >"$1/holdfast-record.new" && sync "$1/holdfast-record.new" && mv "$1/holdfast-record.new" "$2"; }
-for copy in '$copies'/*/*/*; do
+for copy in '$copies'/*/*/* '$copies'/*/*; do
+	[ -f "$copy" ] || continue
 	name=${copy#'$copies'/} database=/var/lib/iscsi
 	[ -e "$database/nodes/$name" ] || database=/etc/iscsi
 	file=$database/nodes/$name
@@ -331,10 +335,34 @@ ExecStart=/bin/sh /etc/iscsi/holdfast-records.sh
 WantedBy=iscsi.service'
 }
 
+# A device that is created while its LUN is offline has the size 0. Nothing sends it a command, so it
+# would never get the unit attention of the LUN's return.
+install_attach_service() {
+	# shellcheck disable=SC2016 # the text of a script
+	install_file /etc/iscsi/holdfast-attach.sh '
+# Replaces the device HOST:CHANNEL:TARGET:LUN, which has no size, when its LUN is ready.
+device=/sys/class/scsi_device/$1/device
+while sleep 3 && [ "$(cat "$device"/block/*/size)" = 0 ]; do
+	sg_turs "/dev/$(ls "$device/block")" >/dev/null 2>&1
+	[ $? != 2 ] || continue # not ready
+	echo 1 >"$device/delete"
+	echo "${1#*:}" | tr : " " >"/sys/class/scsi_host/host${1%%:*}/scan"
+done'
+	install_file /etc/systemd/system/holdfast-attach@.service '[Unit]
+Description=Attach the Holdfast disk %i when it comes online
+DefaultDependencies=no
+Conflicts=shutdown.target
+Before=shutdown.target
+
+[Service]
+ExecStart=/bin/sh /etc/iscsi/holdfast-attach.sh %i'
+}
+
 # open-iscsi reconnects a session for ever, but gives up a first login.
 install_login_service() {
 	changed=''
 	install_records_service
+	install_attach_service
 	# shellcheck disable=SC2016 # the text of a script
 	install_file /etc/iscsi/holdfast-login.sh '
 # Repeats each login until it succeeds or is refused (24), or its record is removed or manual.
@@ -505,24 +533,28 @@ start_multipathd() {
 	start_unit multipathd
 }
 
-# Claims each new disk of the target before multipath's own rules (56 or later) test it, so that LVM
-# never starts on a single path. Given a device, unlike a WWID, multipath obeys all blacklists.
-install_claim_rule() {
+# Each new disk of the target is claimed before multipath's own rules (56 or later) test it, so that
+# LVM never starts on a single path. Given a device, unlike a WWID, multipath obeys all blacklists.
+install_rules() {
 	file=/etc/udev/rules.d/56-holdfast-$target.rules
 	[ "$file" != "$last_rule" ] || return 0
 	last_rule=$file
-	if [ "$multipath" = yes ] && ! is_scanned_manually; then
-		set -- 'ACTION=="add", KERNEL=="sd*", ENV{DEVTYPE}=="disk"'
-		install_file "$file" "$1, DEVPATH==\"*/session*\", IMPORT{builtin}=\"path_id\"
-$1, ENV{ID_PATH}==\"*-iscsi-$target-lun-*\", PROGRAM=\"/sbin/multipath -a \$devnode\""
-	elif [ -e "$file" ]; then
-		change "remove $file" rm "$file"
+	if is_scanned_manually; then
+		[ ! -e "$file" ] || change "remove $file" rm "$file"
+		return
 	fi
+	set -- 'ACTION=="add", KERNEL=="sd*", ENV{DEVTYPE}=="disk"' \
+		"ENV{ID_PATH}==\"*-iscsi-$target-lun-*\""
+	claim=''
+	[ "$multipath" != yes ] || claim="$nl$1, $2, PROGRAM=\"/sbin/multipath -a \$devnode\""
+	install_file "$file" "$1, DEVPATH==\"*/session*\", IMPORT{builtin}=\"path_id\"
+$1, $2, ATTR{size}==\"0\", SUBSYSTEMS==\"scsi\", \
+RUN+=\"/bin/systemctl --no-block start holdfast-attach@%b\"$claim"
 }
 
-install_claim_rules() {
+install_all_rules() {
 	changed='' last_rule=''
-	each_path install_claim_rule
+	each_path install_rules
 	[ -z "$changed" ] || udevadm control --reload || fail "udev does not answer"
 }
 
@@ -789,8 +821,8 @@ if [ "$multipath" = yes ]; then
 fi
 each_path store_record
 [ -n "$check" ] || each_path copy_records
-install_claim_rules
 install_login_service
+install_all_rules
 if [ -z "$check" ]; then
 	each_path log_in
 	each_path scan
