@@ -137,7 +137,7 @@ targets:
 #    hosts:                             # ACL: hosts and groups from the hosts section above
 #      - cluster1
 #      - {name: backup, readonly: on, luns: [{name: quorum, lun: 5}]}   # default: all LUNs, with their own numbers
-    initiators:                         # ACL: IQNs or shell patterns; default: any initiator, or none if `hosts` is set
+    initiators:                         # ACL: IQNs or shell patterns; without them and `hosts`, see holdfast.yaml(5)
       - "iqn.1991-05.com.microsoft:hv1.example.com"
       - "iqn.2026-11.com.example:node[0-9]"
     networks: [192.0.2.0/24]            # default: any address

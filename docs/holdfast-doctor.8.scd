@@ -12,7 +12,7 @@ holdfast-doctor - test whether a LUN of any iSCSI target is suitable for cluster
 
 *holdfast doctor* *--list* | *--version* | *--help*
 
-_URL_ is iscsi://[_USER_%_PASSWORD_@]_HOST_[:_PORT_]/_TARGET_/_LUN_
+_URL_ is iscsi://[_USER_%-@]_HOST_[:_PORT_]/_TARGET_/_LUN_
 
 On hosts that have only the package holdfast-doctor, run *holdfast-doctor* with a _URL_.
 
@@ -117,8 +117,8 @@ designator, so its checks are skipped if another LUN of the target has the same 
 
 # ENVIRONMENT
 
-Pass CHAP credentials in the environment instead of the URL, so that *ps*(1) does not show them.
-The password *-* is read from a line of standard input.
+A password in the URL is refused, because *ps*(1) would show it. Write *-* in its place to have it
+read from a line of standard input, or pass the CHAP credentials in the environment.
 
 *LIBISCSI_CHAP_USERNAME*, *LIBISCSI_CHAP_PASSWORD*
 	The initiator's user name and secret.

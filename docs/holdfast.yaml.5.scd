@@ -466,13 +466,15 @@ first host with a matching pattern.
 *initiators:* _LIST_
 	Initiators that may log in without an entry in *HOSTS*: 1 to 1024 IQNs or shell
 	patterns (see *glob*(7)), in lower case. A pattern that begins with an asterisk needs
-	quotes. Default: any initiator, or none if hosts is set.
+	quotes. Default: none.
 
-	A target with writable LUNs is open to anyone who can reach the server if it has no
-	*initiators*, *hosts*, *networks* or *auth*, and one of its portals listens on
-	0.0.0.0 or [::] without *networks*. If any host of the server has a secret, such a target is
-	open on every portal. It is served, with a warning. If open access is intended, set
-	*initiators: ["\*"]*.
+	A target without *initiators* and *hosts* admits any initiator. But if any host of the server
+	has a secret, and the target has neither *networks* nor *auth*, it admits only the hosts that
+	have a secret. If open access is intended, set *initiators: ["\*"]*.
+
+	A target with writable LUNs is open to anyone who can reach the server if it admits any
+	initiator, has no *networks* or *auth*, and one of its portals listens on 0.0.0.0 or [::]
+	without *networks*. It is served, with a warning.
 
 	A target also counts as open if its only restriction is an *auth* with *optional*, or a
 	broad pattern here or in a host that the target lists. A pattern is broad if it accepts
@@ -669,11 +671,11 @@ also have mode 0640 and that user's primary group.
 	when its image is enlarged in Ceph.
 
 *format:* _WORD_
-	raw confirms that the file is a raw disk, whatever its contents. Otherwise commands and reloads
-	refuse a new writable file or device that looks like a disk image or archive (VHDX, VHD, qcow2,
-	VMDK, gzip, a labelled drive and others), because hosts would see an empty disk and offer to initialise it. A LUN
-	that is served as a raw disk already, or is in the file when the daemon starts, only gets a
-	warning. Default: raw, with this check.
+	raw confirms that the file is a raw disk, whatever its contents. Otherwise a new writable file or
+	device is refused if it looks like a disk image or archive (VHDX, VHD, qcow2, VMDK, gzip, a
+	labelled drive and others), because hosts would see an empty disk and offer to initialise it. At
+	a start, such a LUN is not opened. A LUN that is read-only, or was served as a raw disk before,
+	only gets a warning. Default: raw, with this check.
 
 *data_offset:* _SIZE_
 	Where the disk begins on a block device with Holdfast's label, 0 to 256M: with a label, whole
@@ -967,7 +969,7 @@ The keys of a backup job; see docs/backups.md. A version stays if any of the *ke
 *secrets:* _SWITCH_
 	The configuration copy that each backup stores includes the secrets, shell commands, comments,
 	and the API's tokens and key; never the SSH key. They are not encrypted (_docs/recovery.md_).
-	*backup add* turns it on. Gateways with a shared configuration store no copy. Default: off.
+	Gateways with a shared configuration store no copy. Default: off.
 
 # TCMU PLUGINS
 
@@ -997,7 +999,8 @@ A backing file must not be the backing store of another online LUN.
 
 # RATE LIMITS
 
-The QoS keys *iops*, *bandwidth* and *burst* can be set on LUNs and on hosts. A command must satisfy
+The QoS keys *iops*, *bandwidth* and *burst* can be set on LUNs and on hosts. A *bandwidth* is in bytes
+per second; a unit that may mean bits, such as Mb, is refused. A command must satisfy
 every limit that applies to it. Each host is guaranteed an equal share of a LUN's limit, whatever
 its sessions and queue depth, and unused shares go to the other hosts.
 

@@ -43,6 +43,12 @@ void check_patterns(struct check *k, const yaml_node_t *map, bool served)
 				k->r, item, "no iSCSI name can match %s (expected %s)",
 				doc_describe(item, found, sizeof(found)),
 				pattern_remedy(doc_text(item)));
+		else if (text_lookalike(doc_text(item)))
+			reader_warn(
+				k->r, item,
+				"%s has %s (expected none, unless the host's own name has it, too)",
+				doc_describe(item, found, sizeof(found)),
+				text_lookalike(doc_text(item)));
 		path_pop(k->r, item_mark);
 	}
 	path_pop(k->r, mark);
@@ -123,14 +129,30 @@ static bool any_host_has_secret(const struct config *c)
 	return false;
 }
 
+void config_imply_hosts(struct config *c)
+{
+	const unsigned ntargets = any_host_has_secret(c) ? c->ntargets : 0;
+
+	for (struct config_target *t = c->targets; t < c->targets + ntargets; t++) {
+		if (config_has_acl(t) || t->nnetworks || t->auth.user[0])
+			continue;
+		t->implied_hosts = true;
+		t->hosts = must_alloc(c->nhosts, sizeof(*t->hosts));
+		for (const struct login_host *h = c->hosts; h < c->hosts + c->nhosts; h++)
+			if (h->auth.user[0])
+				t->hosts[t->nhosts++] =
+					(struct login_grant){ .name = must_strdup(h->name),
+							      .line = t->line };
+	}
+}
+
 /*
  * Returns the pattern that opens the target, "" if it restricts nothing, or NULL if it is not open.
  */
 static const char *opened_by(const struct config *c, const struct config_target *t)
 {
 	const char *pattern = NULL;
-	/* A server whose hosts have secrets does not rely on the storage network alone. */
-	bool exposed = !config_has_acl(t) && any_host_has_secret(c);
+	bool exposed = false;
 
 	for (unsigned i = 0; i < t->nportals; i++)
 		exposed |= is_everywhere(&c->portals[t->portals[i]]);

@@ -35,6 +35,10 @@ bool config_only_witnesses(const struct config_target *t);
 
 /* Without an ACL, every initiator may log in. */
 bool config_has_acl(const struct config_target *t);
+/* The same, but the hosts that config_imply_hosts() has added do not count. */
+bool config_has_written_acl(const struct config_target *t);
+/* Who may log in to a target without that, for messages. */
+const char *config_unlisted_hosts(const struct config_target *t);
 /* Whether a login without CHAP is refused. */
 bool config_needs_chap(const struct login_auth *auth);
 /* How many of the host's initiator names the target's `initiators` match. */
@@ -70,5 +74,7 @@ uint64_t config_format_id(const struct config_lun *l);
  * knows its UUID. The value is stored (state/host_luns.h), so the function must not change.
  */
 uint64_t config_disk_id(const struct config_lun *l, const uint8_t uuid[16]);
+/* That of an RBD image, from its config_format_id() and its config_backing_id(). */
+uint64_t config_image_id(uint64_t format, uint64_t backing);
 
 #endif

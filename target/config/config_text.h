@@ -35,6 +35,18 @@ enum { TEXT_SIZE_MAX = 32, TEXT_WHY_MAX = 128 }; /* bytes */
  */
 const char *text_size_typed(const char *text, char buf[TEXT_SIZE_MAX], char why[TEXT_WHY_MAX]);
 
+/*
+ * The same for the value of a key. For `bandwidth`, it refuses a unit that may mean bits, such as
+ * "Mb" or "Mbit/s", and accepts "/s" behind the others.
+ */
+const char *text_size_typed_for(const char *key, const char *text, char buf[TEXT_SIZE_MAX],
+				char why[TEXT_WHY_MAX]);
+
+/* The name of a character that only looks like one of the keyboard, as "an en dash"; or NULL. */
+const char *text_lookalike(const char *text);
+/* The same, or a blank at either end: what a secret has that was most likely not meant. */
+const char *text_secret_oddity(const char *secret);
+
 /* The units of durations, shortest first, each a multiple of the last. The end has no letter. */
 struct time_unit {
 	char letter;

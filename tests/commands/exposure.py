@@ -8,19 +8,20 @@ import deployment_fixture
 from command import HANG_S, IQN, TARGET, CommandTest, main, soon
 from init_fixture import DATA, InitTest
 
+NETWORKS = "networks: [127.0.0.0/8]"
 HEADERS = {"VHDX": b"vhdxfile", "qcow2": b"QFI\xfb\0\0\0\3"}
 
 
 class Secrets(InitTest):
     def test_no_command_opens_the_server(self):
         self.text("host", "add", "plain", f"initiators={IQN}:plain")
-        for command in (f"target add {IQN}:new", f"target add {IQN}:new initiators={IQN}:x", f"target add {IQN}:new hosts=a,plain",
+        for command in (f"target add {IQN}:new networks=127.0.0.0/8", f"target add {IQN}:new initiators={IQN}:x", f"target add {IQN}:new hosts=a,plain",
                         "lun map vms plain", "initiator allow data plain", f"initiator allow data {IQN}:x*"):
             with self.subTest(command):
                 self.assertIn("would be open without a CHAP secret", self.refused(1, "needs_force", *command.split()))
 
     def test_no_reload_opens_the_server(self):
-        self.config.write_text(self.config.read_text().replace("targets:\n", f"targets:\n  - name: {IQN}:new\n"))
+        self.config.write_text(self.config.read_text().replace("targets:\n", f"targets:\n  - {{name: '{IQN}:new', {NETWORKS}}}\n"))
         self.assertIn("hosts=cluster", self.refused(1, "needs_force", "reload"))
         effect, = self.json("reload", "--force")["effects"]
         self.assertEqual((effect["effect"], effect["initiators"], effect["force"]), ("opened", ["*"], True))
@@ -39,27 +40,44 @@ class Secrets(InitTest):
         self.assertTrue(acl)
         self.config.write_text(before + text + after + "# edited\n")
 
-    def test_a_start_reports_that_it_opens_a_target(self):
+    def login_status(self, host, *chap):
+        hosts = self.hosts()
+        hosts.tell("address", "127.0.1.1")
+        hosts.tell("from", "127.0.1.21")
+        return hosts.tell("login", DATA, f"{IQN}:{host}", *chap).split()[-1]
+
+    def test_a_target_that_names_nobody_admits_only_hosts_with_a_secret(self):
+        self.text("host", "add", "plain", f"initiators={IQN}:plain")
+        secret = self.json("secret", "set", "a", "--generate")["secret"]
         self.replace_acl("")
+        self.assertEqual((self.incidents_of_restart(), self.json("status")["open_targets"]), ([], []))
+        self.assertEqual([self.login_status(host) for host in ("stranger", "plain", "a")], ["0202", "0202", "0201"])
+        self.assertEqual(self.login_status("a", "a", secret), "open")
+        self.assertIn(DATA, self.text("host", "script", "a"))
+
+    def test_commands_replace_the_implied_hosts_only_when_forced(self):
+        self.text("target", "add", f"{IQN}:new")
+        self.text("lun", "add", "new", "more", "size=1M")
+        for code, command in (("needs_force", "initiator allow new a"), ("needs_force", "lun map more a"),
+                              ("refused", "initiator deny new a"), ("refused", "lun unmap more a")):
+            self.assertIn("every host with a secret", self.refused(1, code, *command.split()))
+        self.text("lun", "map", "--force", "more", "a")
+        self.assertEqual([entry["host"] for entry in self.json("lun", "show", "more")["luns"][0]["access"]], ["a"])
+
+    def test_a_start_reports_that_it_opens_a_target(self):
+        self.replace_acl(NETWORKS)
         self.assertRegex(self.json("status")["config_file"]["text"],
                          f"reload is refused without --force, because target {DATA} would be open .* to everybody. A restart would apply")
         self.assertEqual(self.incidents_of_restart(), [("target_opened", DATA)])
         self.assertEqual(self.luns()["vms"]["state"], "ready")
         self.assertEqual(self.incidents_of_restart(), [("target_opened", DATA)])
 
-    def test_an_opened_target_is_a_problem_until_it_has_an_acl(self):
-        self.replace_acl("")
-        self.incidents_of_restart()
-        self.assertEqual(self.json("status")["open_targets"], [DATA])
-        self.text("initiator", "allow", "data", "*")
-        self.assertEqual(self.json("status")["open_targets"], [])
-
     def test_a_start_reports_a_target_once_for_all_names(self):
         self.replace_acl(f'initiators: ["{IQN}:x", "{IQN}:y"]')
         self.assertEqual(self.incidents_of_restart(), [("target_opened", DATA)])
 
     def test_a_start_does_not_report_a_forced_reload(self):
-        self.replace_acl("")
+        self.replace_acl(NETWORKS)
         self.request(cmd="reload", force=True)
         self.assertEqual(self.incidents_of_restart(), [])
 
@@ -80,12 +98,12 @@ class Secrets(InitTest):
     def test_the_first_target_of_hosts_with_secrets(self):
         self.config.write_text(self.config.read_text().partition("targets:\n")[0] + "targets: []\nreactors: 1\n")
         self.text("reload", "--force")
-        self.refused(1, "needs_force", "target", "add", f"{IQN}:new")
+        self.refused(1, "needs_force", "target", "add", f"{IQN}:new", "initiators=*")
 
     def test_an_open_target_blocks_no_change_and_opens_no_other(self):
-        self.text("target", "add", "--force", f"{IQN}:open")
+        self.text("target", "add", "--force", f"{IQN}:open", "initiators=*")
         self.text("lun", "add", "open", "more", "size=1M")
-        self.text("target", "add", f"{IQN}:second")
+        self.text("target", "add", f"{IQN}:second", "initiators=*")
         self.refused(1, "needs_force", "initiator", "allow", "data", f"{IQN}:x")
 
 
@@ -121,6 +139,16 @@ class Images(CommandTest):
     def test_a_reload(self):
         self.config.write_text(self.configuration() + f"      - {{lun: 1, name: vm, path: {self.image('vm')}}}\n")
         self.refused(1, "refused", "reload", "--force")
+
+    def test_a_start(self):
+        path = self.image("vm")
+        for more, state in ("", "unfit"), ("", "unfit"), (", readonly: on", "image"), (", format: raw", "ready"):
+            self.assertTrue(self.daemon.kill())
+            self.config.write_text(self.configuration() + f"      - {{lun: 1, name: vm, path: {path}{more}}}\n")
+            self.start_daemon()
+            self.assertEqual((self.luns()["disk"]["state"], self.luns()["vm"]["state"]), ("ready", state))
+            if state == "unfit":
+                self.assertRegex(self.luns()["vm"]["why"], "VHDX image.*convert.*format: raw")
 
     def test_another_path(self):
         self.text("lun", "add", "kvm", "vm", f"path={self.image('raw', b'')}")

@@ -45,6 +45,24 @@ class Sizes(CommandTest):
         self.assertEqual(self.json("token", "create", "t", "target=kvm", "pool=rbd", "quota=1.5g")["quota"], 1536 * M)
         self.assertRegex(self.init("1.5g").out, 'size: "?1536M')
 
+    def test_a_rate_in_bits_is_refused(self):
+        for typed in "80MB", "80MB/s", "80 MiB/s", "80MBps":
+            self.assertEqual(self.written("bandwidth", "lun", "set", "disk", f"bandwidth={typed}"), "80M")
+        for typed in "80Mb", "80mb", "80Mbit", "80 Mbit/s", "80Mbps":
+            for place in ("lun", "set", "disk"), ("host", "set", "a"):
+                self.assertIn("write 80M if you mean bytes, or 10M if you mean bits", self.refused(1, "invalid", *place, f"bandwidth={typed}"))
+        self.config.write_text(self.configuration().replace("size: 1M", "size: 1M, bandwidth: 80Mb"))
+        self.assertIn("or 10M if you mean bits", self.holdfast("reload").err)
+
+    def test_a_dash_in_an_iqn_is_named(self):
+        name = "iqn.2026\u201311.com.example:c"
+        for command in ("host", "add", "c", f"initiators={name}"), ("initiator", "allow", "kvm", name):
+            self.assertIn("dash", self.refused(1, "needs_force", *command))
+        self.assertIn("dash", self.refused(2, "bad_argument", "host", "add", f"c={name}"))
+        self.assertIn("dash", self.bare("init", "--dry-run", "--platform", "kvm", "--network=127.0.0.0/8", "--host", f"c={name}").err)
+        self.text("initiator", "allow", "--force", "kvm", name)
+        self.assertIn("dash", self.text("reload"))
+
     def test_refusals(self):
         for typed, advice in {**ADVICE, **dict.fromkeys(NO_SIZES, "")}.items():
             with self.subTest(typed):

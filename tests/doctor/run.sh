@@ -193,15 +193,20 @@ part_healthy() {
 	ok "only what was asked for" json '[.checks[].name] == ["inquiry", "coherent", "pr-access", "cleanup"]'
 	doctor --only inquiry --initiator iqn.2026-11.com.example:all "$URL/0"
 	ok "one initiator name for all" status 0
-	doctor --only inquiry "iscsi://node%doctor-secret-14@$one/$IQN-chap/0"
+	doctor --only inquiry "iscsi://node%-@$one/$IQN-chap/0" <<< doctor-secret-14
 	ok "CHAP" status 0
+	for url in "node%doctor-secret-14@$one/$IQN-chap/0" "node:doctor-secret-14@$one/$IQN-chap/0" "node%doctor-secret-14@$one" \
+		"$one/$IQN-chap/0?target_user=t&target_password=doctor-secret-14"; do
+		doctor --only inquiry "iscsi://$url"
+		ok "a password on the command line is refused" says 'other users can read a password'
+	done
 	stop
 }
 
 part_refusals() {
 	echo "== refusals"
 	daemon "$B/holdfastd" '' || return
-	doctor --only inquiry "iscsi://node%wrong-secret-1@$one/$IQN-chap/0"
+	doctor --only inquiry "iscsi://node%-@$one/$IQN-chap/0" <<< wrong-secret-1
 	ok "a wrong password" status 2
 	ok "is explained" says 'rejects the CHAP user or secret for .*:doctor-a.* with -i$'
 	doctor --only inquiry "iscsi://$one/$IQN-chap/0"

@@ -24,7 +24,7 @@ sub attached_naa ($volid, $snapname = undef) {
 
 # ---- definition
 
-for my $case ([10, 11], [11, 11], [13, 13], [15, 15], [16, 15]) {
+for my $case ([10, 11], [11, 11], [13, 13], [15, 15], [17, 17], [18, 17]) {
 	local $SIG{__WARN__} = sub (@) { };    # in Proxmox, this redefines a constant
 	local *PVE::Storage::APIVER = sub (@) { $case->[0] };
 	is($plugin->api, $case->[1], "the version for a Proxmox with API $case->[0]");

@@ -34,7 +34,7 @@ enum { NGROUPS = sizeof(groups) / sizeof(groups[0]), CHECKS_MAX = 128 };
 
 static void usage(FILE *out)
 {
-	fputs("usage: holdfast doctor [OPTIONS] iscsi://[USER%PASSWORD@]HOST[:PORT]/TARGET/LUN\n"
+	fputs("usage: holdfast doctor [OPTIONS] iscsi://[USER%-@]HOST[:PORT]/TARGET/LUN\n"
 	      "       holdfast doctor [OPTIONS] [--socket PATH] [--force] LUN\n\n"
 	      "Tests whether a LUN of any iSCSI target is suitable for clusters. It sends the\n"
 	      "commands that Windows and Linux clusters send, and explains incorrect responses.\n"
@@ -142,17 +142,40 @@ static void take_environment(struct doctor *d)
 	unsetenv("LIBISCSI_CHAP_TARGET_PASSWORD");
 }
 
+/* libiscsi takes USER%PASSWORD@, USER:PASSWORD@ and the argument target_password=PASSWORD. */
+static bool has_password(const char *url)
+{
+	static const char argument[] = "target_password=";
+	const char *user = strstr(url, "//") ?: url, *at = strchr(user, '@');
+	const char *own = strpbrk(user, "%:"), *mutual = strstr(url, argument);
+
+	if (mutual)
+		mutual += strlen(argument);
+	if (mutual && strcspn(mutual, "&") != (*mutual == '-' ? 1U : 0U))
+		return true;
+	return at && own && own < at && strncmp(at - 2, "%-@", 3) != 0 &&
+	       strncmp(at - 2, ":-@", 3) != 0;
+}
+
 /* Returns -1 on success, else the exit status. */
 static int parse_url(struct doctor *d)
 {
-	struct iscsi_context *ctx = iscsi_create_context("iqn.2026-11.com.example:doctor");
-	struct iscsi_url *u = ctx ? iscsi_parse_full_url(ctx, d->url) : NULL;
+	struct iscsi_context *ctx;
+	struct iscsi_url *u;
 
+	if (has_password(d->url))
+		return refuse(
+			d,
+			"other users can read a password on the command line (expected '%s' in "
+			"its place and the password on standard input, or LIBISCSI_CHAP_PASSWORD)",
+			"-");
+	ctx = iscsi_create_context("iqn.2026-11.com.example:doctor");
+	u = ctx ? iscsi_parse_full_url(ctx, d->url) : NULL;
 	if (!u) {
 		iscsi_destroy_context(ctx);
 		return refuse(d,
 			      "'%s' is not the URL of a LUN (expected "
-			      "iscsi://[USER%%PASSWORD@]HOST[:PORT]/TARGET/LUN)",
+			      "iscsi://[USER%%-@]HOST[:PORT]/TARGET/LUN)",
 			      d->url);
 	}
 	snprintf(d->portal, sizeof(d->portal), "%s", u->portal);

@@ -123,10 +123,15 @@ static bool is_missing(const struct who *w, const char *initiator)
 	return a.refused || (w->is_host && !a.grant);
 }
 
-/* Whether the target has no list of those who may log in, and so everybody may. */
+/* Whether the file has no list of those who may log in to the target. */
 static bool is_open(const struct config *cfg, const struct who *w)
 {
-	return !config_has_acl(&cfg->targets[w->target]);
+	return !config_has_written_acl(&cfg->targets[w->target]);
+}
+
+static const char *unlisted(const struct config *cfg, const struct who *w)
+{
+	return config_unlisted_hosts(&cfg->targets[w->target]);
 }
 
 static bool bypasses_secret(const struct who *w, const char *initiator)
@@ -168,7 +173,8 @@ static int position(const struct who *w)
 {
 	const struct config_target *t = &w->before->targets[w->target];
 
-	for (unsigned i = 0; i < (w->is_host ? t->nhosts : t->ninitiators); i++)
+	for (unsigned i = 0; !t->implied_hosts && i < (w->is_host ? t->nhosts : t->ninitiators);
+	     i++)
 		if (!strcmp(w->is_host ? t->hosts[i].name : t->initiators[i], w->name))
 			return (int)i;
 	return -1;
@@ -184,8 +190,8 @@ static bool allow(struct txn *t, const yaml_node_t *target, struct who *w)
 	    !txn_check_initiator(t, w->name, "the section hosts has no such host or group either"))
 		return false;
 	if (locks_out_others && !t->options.force && !t->options.dry_run) {
-		txn_fail(&t->error, TXN_NEEDS_FORCE, "every host may log in to %s now",
-			 w->target_name);
+		txn_fail(&t->error, TXN_NEEDS_FORCE, "%s may log in to %s now",
+			 unlisted(w->before, w), w->target_name);
 		return txn_advise(
 			&t->error,
 			"If only %s should, confirm it with --force: the others lose their disks",
@@ -230,8 +236,8 @@ static bool drop(struct txn *t, const yaml_node_t *target, struct who *w)
 		return txn_fail_advice(&t->error, TXN_REFUSED,
 				       "allow another one first, or remove the target",
 				       "%s is the only one that may log in to %s, and without any "
-				       "name every host could",
-				       w->name, w->target_name);
+				       "name %s could",
+				       w->name, w->target_name, unlisted(w->after, w));
 	return w->after;
 }
 
@@ -259,7 +265,8 @@ static bool deny(struct txn *t, const yaml_node_t *target, struct who *w)
 		return txn_fail_advice(&t->error, TXN_REFUSED,
 				       "name those that may with 'holdfast initiator allow', then "
 				       "the others may not",
-				       "every host may log in to %s", w->target_name);
+				       "%s may log in to %s", unlisted(w->before, w),
+				       w->target_name);
 	if (position(w) < 0 && !w->is_host &&
 	    !txn_check_initiator(t, w->name, "the section hosts has no such host or group either"))
 		return false;

@@ -69,6 +69,8 @@ static bool find_pair(struct txn *t, const char *lun, const char *host, struct p
 				       "'holdfast host list' shows them, and 'holdfast host add' "
 				       "gives an initiator such a name",
 				       "%s has no host or group %s", t->name, host);
+	if (p->target->implied_hosts) /* its first entry replaces those */
+		return true;
 	for (unsigned i = 0; i < p->target->nhosts; i++)
 		if (!strcmp(p->target->hosts[i].name, host))
 			p->own = p->view = &p->target->hosts[i];
@@ -201,9 +203,9 @@ static bool map(struct txn *t, const struct pair *p, const struct txn_mapping *m
 	const bool seen = sees(p, p->lun, &was);
 	struct login_lun how = was;
 
-	if (!config_has_acl(p->target) && !t->options.force && !t->options.dry_run) {
-		txn_fail(&t->error, TXN_NEEDS_FORCE, "every host sees all LUNs of %s now",
-			 p->target->name);
+	if (!config_has_written_acl(p->target) && !t->options.force && !t->options.dry_run) {
+		txn_fail(&t->error, TXN_NEEDS_FORCE, "%s sees all LUNs of %s now",
+			 config_unlisted_hosts(p->target), p->target->name);
 		return txn_advise(&t->error,
 				  "With --force, %s sees only %s, and the others lose their disks",
 				  p->host, p->lun->name);
@@ -228,10 +230,11 @@ static bool unmap(struct txn *t, const struct pair *p)
 {
 	struct login_lun was;
 
-	if (!config_has_acl(p->target))
+	if (!config_has_written_acl(p->target))
 		return txn_fail_advice(&t->error, TXN_REFUSED,
 				       "name those that may with 'holdfast initiator allow' first",
-				       "every host may log in to %s", p->target->name);
+				       "%s may log in to %s", config_unlisted_hosts(p->target),
+				       p->target->name);
 	note_exceptions(t, p, false);
 	t->goal.must_finish = true;
 	if (sees(p, p->lun, &was))

@@ -35,8 +35,8 @@ async function jobFields(job?: Backup): Promise<Field[]> {
 }
 
 const SECRETS: Field = {
-	name: "secrets", label: "Secrets", type: "select", choices: [["", "Include them"], ["off", "Leave them out"]],
-	help: "Whoever can read the backup can read them. Without them, each host needs a new script after a recovery.",
+	name: "secrets", label: "Secrets", type: "select", choices: [["", "Leave them out"], ["on", "Include them"]],
+	help: "Without them, each host needs a new login script after a recovery. Whoever can read the backup can read them.",
 };
 
 export async function addBackup(): Promise<Form> {
