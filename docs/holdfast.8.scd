@@ -358,10 +358,11 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	target without ever having scanned it is blocked; *--force* omits this check.
 
 	Also lets the host write through outdated devices. A device is outdated after a rollback, a
-	restore or a replaced file, and if its LUN number leads to another disk. Its writes fail with
-	DATA PROTECT until the host creates a new device. The command covers the LUNs that this
-	server has open, and the changed numbers of hosts that are logged in. It names the offline LUNs
-	for which it must be repeated.
+	restore or a change of the closed file, and if its LUN number leads to another disk. Its writes
+	fail with DATA PROTECT until the host creates a new device. The command covers all LUNs on all
+	gateways, and the changed numbers of hosts that are logged in. For an offline LUN it applies when
+	the LUN comes online, unless a rollback or restore follows. An IQN that is not configured and
+	has never logged in is an error.
 
 *host forget-paths* _HOST_
 	Forgets the host's refusals and the paths that are down, as after a network card was removed.
@@ -493,7 +494,7 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 
 *backup add* _NAME_ _KEY_=_VALUE_..., *backup set* _BACKUP_ _KEY_=_VALUE_..., *backup remove* _BACKUP_
 	Change the section *backups* of the configuration. A new destination must be writable, unless
-	*--force* is given. A new job gets *secrets=on* by default. Removing a job keeps its versions.
+	*--force* is given. Only a job with *secrets=on* stores secrets. Removing a job keeps its versions.
 	A directory in memory, on the system disk, or on a drive of one of the job's LUNs, gets a warning.
 
 *backup run* [*--force*] [*--no-wait*] [*--release* _LUN_@_VERSION_] _BACKUP_
@@ -915,8 +916,8 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *storage relabel* _LUN_ [*--dry-run*] [*--force*]
 	Writes the label of a LUN with *data_offset* again, if it is missing. The disk's data stays, and
-	the LUN can stay online. It needs *--force* if the device has another signature, is not known as
-	the LUN's, or has shrunk. The JSON has *lun*, *path* and *dry_run*.
+	the LUN can stay online. It needs *--force* if the device or its partition has another signature,
+	or if the device is not known as the LUN's or has shrunk. The JSON has *lun*, *path* and *dry_run*.
 
 *storage replace* [_OLD_=_NEW_...] [*--at* _TIME_] [*--dry-run*] [*--plan* _ID_] [*--hosts-restarted*] [*--accept-data-loss*] [*--force*]
 	Gives disks of a running single server new storage (_docs/move-disk.md_, _docs/replace-drive.md_).
@@ -1085,9 +1086,9 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *target add* _TARGET_ [_KEY_=_VALUE_]...
 	Adds a target. The keys are those of *TARGETS* in *holdfast.yaml*(5). Separate list items
-	with commas: initiators=NAME,NAME. Without an ACL, any host can log in, so a server on which
-	all hosts need a secret requires *--force* for that. For the hosts of *init*, give
-	hosts=cluster.
+	with commas: initiators=NAME,NAME. Without an ACL, all hosts that have a secret can log in, or any
+	initiator if no host has one. A target that needs no secret requires *--force* on a server on
+	which all others need one.
 
 *target set* _TARGET_ _KEY_=[_VALUE_]...
 	Changes *alias*, *portals*, *networks* or *auth* of a target, in the way of *lun set*. A
@@ -1149,7 +1150,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	registration or reservation.
 
 	The command is refused if a pattern, a group or another entry would still admit the host.
-	The last entry cannot be removed, because a target without an ACL admits any host.
+	The last entry cannot be removed, because a target without an ACL admits more hosts.
 
 *initiator forget --force* _TARGET_ _INITIATOR_
 	Frees the numbers of removed LUNs that an initiator has seen, as its logout would. Use it

@@ -366,6 +366,9 @@ _/var/lib/holdfast_
 	- _admission_: the hosts that may log in after a recovery. While it is unreadable, no LUN is served.
 	- _backups.json_, _lu-\*.lineage_, _backup-ssh/_: the results of backup jobs, the proof that a
 	  disk descends from its backup, and the SSH key. Unreadable results are kept as _\*.unreadable_.
+	- _lu-\*.successor_, _lu-\*.image_: the disk's file or image as it was closed.
+	- _lu-\*.replaced_, _lu-\*.outdated_, _lu-\*.admitted_: that its data was replaced, and the hosts
+	  whose devices are older.
 	- _host-luns_, _host-paths_: the disks, paths and refused logins that hosts have had.
 	- _lu-\*.history.N_, _lu-\*.witness.N_, _sessions.N_: the journals of *pr history*, of *witness
 	  log*, and of logins and logouts. Each record is one line with a CRC32C and a JSON object. You

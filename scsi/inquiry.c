@@ -93,6 +93,11 @@ static void inquiry_standard(const struct scsi_cmd *c, const struct lu_value *v,
 	wcur_zero(w, INQUIRY_LEN - w->len);
 }
 
+static bool vpd_tells_thin(uint8_t page)
+{
+	return page == 0xb0 || page == 0xb2;
+}
+
 enum scsi_next plan_inquiry(struct scsi_cmd *c, const struct lu_value *v, enum scsi_event ev)
 {
 	bool evpd = c->cdb[1] & INQUIRY_EVPD;
@@ -100,9 +105,10 @@ enum scsi_next plan_inquiry(struct scsi_cmd *c, const struct lu_value *v, enum s
 
 	/*
 	 * While a LU is being opened, hosts ask again. They would take it for another disk if they
-	 * read once that it has no serial number.
+	 * read once that it has no serial number, and would not discard after these two pages.
 	 */
-	if (evpd && v && v->soon && !lu_identified(v->id))
+	if (evpd && v && v->soon &&
+	    (!lu_identified(v->id) || (!v->caps.size && !lu_thin(v) && vpd_tells_thin(c->cdb[2]))))
 		return scsi_failure(c, IO_READ, FAILURE_SOON);
 	/* SPC-4 6.6.1: a page code without EVPD and an unknown page are both errors in byte 2. */
 	if (evpd ? !vpd_supported(v, c->cdb[2]) : c->cdb[2] != 0)

@@ -210,7 +210,7 @@ static bool cmd_works_unready(const struct scsi_cmd *c, const struct lu_value *v
 	 * also learns whether the LU is thin. A gateway has the size in caps.
 	 */
 	if (c->op->plan == plan_read_capacity10 || c->op->plan == plan_read_capacity16)
-		return v->active.n ? v->caps.size != 0 : v->last_size && !v->soon;
+		return v->active.n ? v->caps.size != 0 : v->last_size && !v->soon && !c->sizeless;
 	/*
 	 * Windows asks for the cache only when it starts a disk, ready or not. Without an answer it
 	 * never flushes (DiskStartFdo() of disk.sys). An optical LU's pages come from its plugin.

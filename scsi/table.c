@@ -21,9 +21,10 @@
 
 #include "scsi/plans.h"
 
+/* A LU that is not ready may not know its store yet, and hosts remember a refusal for good. */
 static bool is_thin(const struct lu_value *v)
 {
-	return lu_thin(v);
+	return lu_thin(v) || v->not_ready;
 }
 
 static bool has_reserve6(const struct lu_value *v)
@@ -33,7 +34,7 @@ static bool has_reserve6(const struct lu_value *v)
 
 static bool has_atomic(const struct lu_value *v)
 {
-	return v->caps.atomic_max != 0;
+	return v->caps.atomic_max != 0 || v->not_ready;
 }
 
 static bool is_zoned(const struct lu_value *v)

@@ -37,7 +37,8 @@ struct disk_mark {
 	uint64_t version; /* the saved state had this version or a later one; 0: not served yet */
 	/*
 	 * Inode and time of creation (ns) of the file that was marked, 0 for a device. They tell a
-	 * copy from the original, because a copy carries the same mark.
+	 * copy from the original, because a copy carries the same mark. An image has a hash of its
+	 * ID, and while it is closed the word of its note (close_note.h).
 	 */
 	uint64_t ino, born;
 	char lun[MARK_LUN_MAX + 1];	  /* TARGET/NAME, for people */

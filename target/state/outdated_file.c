@@ -2,7 +2,6 @@
 #include "target/state/outdated_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,35 +32,30 @@ static const char *path_of(const struct outdated_place *p, const char *kind, cha
 	return path;
 }
 
-static int write_object(const char *path, int flags, const char *text, size_t len)
+static const char *list_path(const struct outdated_place *p, char path[PATH_MAX])
 {
-	struct sfile f;
-	const int err = sfile_open(&f, path, flags) ?: sfile_write(&f, text, len, 0);
+	char name[STATE_NAME_MAX];
 
-	sfile_close(&f);
-	return err;
-}
-
-static int remove_durably(const char *path)
-{
-	const int err = state_remove(path);
-
-	if (err)
-		return err == -ENOENT ? 0 : err;
-	return state_is_shared(path) ? 0 : state_sync_dir(path);
+	if (!p->gateway)
+		return path_of(p, "outdated", path);
+	state_name(name, p->uuid, "outdated");
+	(void)snprintf(path, PATH_MAX, "%s/%s.%s", p->dir, name, p->gateway);
+	return path;
 }
 
 int replaced_note(const struct outdated_place *p)
 {
 	static const char text[] = "holdfast replaced 1\n";
 	char path[PATH_MAX];
-	int err;
+	const int err = state_store_text(path_of(p, "replaced", path), text, strlen(text));
 
-	path_of(p, "replaced", path);
-	if (!state_is_shared(path))
-		return state_replace_durably(path, text, strlen(text));
-	err = write_object(path, O_RDWR | O_CREAT, text, strlen(text));
-	return err == -EEXIST ? 0 : err;
+	/* The object exists, from a later epoch than that of an offline LU. */
+	return err == -ESHUTDOWN && !state_lookup(path) ? 0 : err;
+}
+
+int replaced_announce(const struct outdated_place *p)
+{
+	return admitted_list_store(p, &(struct outdated_list){ 0 }) ?: replaced_note(p);
 }
 
 int replaced_lookup(const struct outdated_place *p)
@@ -75,7 +69,7 @@ int replaced_forget(const struct outdated_place *p)
 {
 	char path[PATH_MAX];
 
-	return remove_durably(path_of(p, "replaced", path));
+	return state_remove_durably(path_of(p, "replaced", path));
 }
 
 bool outdated_list_add(struct outdated_list *l, const struct outdated_device *d)
@@ -87,6 +81,42 @@ bool outdated_list_add(struct outdated_list *l, const struct outdated_device *d)
 	l->v = v;
 	v[l->n++] = *d;
 	return true;
+}
+
+bool outdated_list_has_all_paths(const struct outdated_list *l, const char *initiator)
+{
+	for (unsigned i = 0; i < l->n; i++)
+		if (l->v[i].all_paths && !strcmp(l->v[i].nexus.initiator, initiator))
+			return true;
+	return false;
+}
+
+bool outdated_list_has(const struct outdated_list *l, const struct nexus *path)
+{
+	for (unsigned i = 0; i < l->n; i++)
+		if (nexus_eq(&l->v[i].nexus, path))
+			return true;
+	return outdated_list_has_all_paths(l, path->initiator);
+}
+
+bool outdated_list_drop_path(struct outdated_list *l, const struct nexus *path)
+{
+	const unsigned before = l->n;
+
+	for (unsigned i = l->n; i--;)
+		if (!l->v[i].all_paths && nexus_eq(&l->v[i].nexus, path))
+			l->v[i] = l->v[--l->n];
+	return l->n != before;
+}
+
+bool outdated_list_drop_host(struct outdated_list *l, const char *initiator)
+{
+	const unsigned before = l->n;
+
+	for (unsigned i = l->n; i--;)
+		if (!strcmp(l->v[i].nexus.initiator, initiator))
+			l->v[i] = l->v[--l->n];
+	return l->n != before;
 }
 
 static bool parse_number(const char *text, size_t digits, uint64_t *number)
@@ -136,38 +166,33 @@ static int parse_list(char *text, struct outdated_list *l)
 	return -EBADMSG;
 }
 
-static int read_list(const struct sfile *f, struct outdated_list *l)
+static int load_list(const char *path, struct outdated_list *l)
 {
-	uint64_t size;
 	char *text;
-	ssize_t n;
-	int err = sfile_size(f, &size);
-
-	if (err || size > FILE_MAX)
-		return err ?: -EBADMSG;
-	text = calloc(1, size + 1);
-	if (!text)
-		return -ENOMEM;
-	n = sfile_read(f, text, size, 0);
-	err = n < 0 ? (int)n : parse_list(text, l);
-	free(text);
-	return err;
-}
-
-int outdated_list_load(const struct outdated_place *p, struct outdated_list *l)
-{
-	char path[PATH_MAX];
-	struct sfile f;
 	int err;
 
 	*l = (struct outdated_list){ 0 };
-	err = sfile_open(&f, path_of(p, "outdated", path), O_RDONLY) ?: read_list(&f, l);
-	sfile_close(&f);
+	err = state_load_text(path, FILE_MAX, &text) ?: parse_list(text, l);
+	free(text);
 	if (err) {
 		free(l->v);
 		*l = (struct outdated_list){ 0 };
 	}
 	return err == -ENOENT ? 0 : err;
+}
+
+int outdated_list_load(const struct outdated_place *p, struct outdated_list *l)
+{
+	char path[PATH_MAX];
+
+	return load_list(list_path(p, path), l);
+}
+
+int admitted_list_load(const struct outdated_place *p, struct outdated_list *l)
+{
+	char path[PATH_MAX];
+
+	return load_list(path_of(p, "admitted", path), l);
 }
 
 /* Returns the length. */
@@ -188,29 +213,51 @@ static size_t format_list(const struct outdated_list *l, char *text, size_t size
 	return len + (size_t)snprintf(text + len, size - len, END "\n");
 }
 
-static int replace_file(const char *path, const char *text, size_t len)
+static int store_list(const char *path, const struct outdated_list *l)
 {
+	const size_t size = sizeof(HEADER "\n" END "\n") + (size_t)l->n * DEVICE_TEXT;
+	char *text;
 	int err;
 
-	if (!state_is_shared(path))
-		return state_replace_durably(path, text, len);
-	err = state_lookup(path);
-	if (err && err != -ENOENT)
-		return err;
-	return write_object(path, err ? O_RDWR | O_CREAT : O_RDWR, text, len);
+	if (!l->n)
+		return state_remove_durably(path);
+	text = malloc(size);
+	err = text ? state_store_text(path, text, format_list(l, text, size)) : -ENOMEM;
+	free(text);
+	return err;
 }
 
 int outdated_list_store(const struct outdated_place *p, const struct outdated_list *l)
 {
-	const size_t size = sizeof(HEADER "\n" END "\n") + (size_t)l->n * DEVICE_TEXT;
-	char path[PATH_MAX], *text;
-	int err;
+	char path[PATH_MAX];
 
-	path_of(p, "outdated", path);
-	if (!l->n)
-		return remove_durably(path);
-	text = malloc(size);
-	err = text ? replace_file(path, text, format_list(l, text, size)) : -ENOMEM;
+	return store_list(list_path(p, path), l);
+}
+
+int admitted_list_store(const struct outdated_place *p, const struct outdated_list *l)
+{
+	char path[PATH_MAX];
+
+	return store_list(path_of(p, "admitted", path), l);
+}
+
+static int move_file(const struct outdated_place *from, const struct outdated_place *to,
+		     const char *kind)
+{
+	char old[PATH_MAX], new[PATH_MAX], *text;
+	int err = state_load_text(path_of(from, kind, old), FILE_MAX, &text);
+
+	if (err)
+		return err == -ENOENT ? 0 : err;
+	err = state_store_text(path_of(to, kind, new), text, strlen(text));
 	free(text);
-	return err;
+	return err ?: state_remove_durably(old);
+}
+
+int outdated_files_rename(const struct outdated_place *p, uint64_t was)
+{
+	const struct outdated_place from = { .dir = p->dir, .image = was };
+
+	return admitted_list_store(&from, &(struct outdated_list){ 0 })
+		       ?: move_file(&from, p, "replaced") ?: move_file(&from, p, "outdated");
 }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "target/runtime/base/hex.h"
+#include "target/state/close_note.h"
 #include "target/state/saved.h"
 #include "target/state/state_file.h"
 #include "target/state/state_io.h"
@@ -74,6 +75,18 @@ int successor_forget(const char *state_dir, const uint8_t uuid[16])
 	return unlink(path) ? -errno : state_sync_dir(path);
 }
 
+int successor_forget_move(const char *state_dir, const uint8_t uuid[16])
+{
+	char path[PATH_MAX], text[TEXT_MAX];
+	ssize_t len;
+
+	successor_path(state_dir, uuid, path);
+	len = state_read(path, text, sizeof(text));
+	if (len < 0)
+		return len == -ENOENT ? 0 : (int)len;
+	return file_note_is(text, (size_t)len) ? 0 : successor_forget(state_dir, uuid);
+}
+
 int successor_is(const char *state_dir, const struct disk_mark *m)
 {
 	char path[PATH_MAX], found[TEXT_MAX], wanted[TEXT_MAX];
@@ -94,7 +107,7 @@ int successor_settle(const char *state_dir, const uint8_t uuid[16], const struct
 	int err;
 
 	if (named <= 0)
-		return named ?: successor_forget(state_dir, uuid);
+		return named ?: successor_forget_move(state_dir, uuid);
 	err = read_tie(state_dir, uuid, &tie);
 	if (err)
 		return err;

@@ -9,7 +9,7 @@
  * its tie, and the old disk is refused from then on.
  *
  * Format 1 has two lines: "holdfast successor 1", and the tie in 32 hexadecimal digits. Any other
- * text names no copy.
+ * text names no copy. Without a move, the file can hold the note of a clean close (close_note.h).
  *
  * Functions may block, and return 0 or -errno.
  */
@@ -27,6 +27,8 @@
 /* These two are durable. */
 [[nodiscard]] int successor_name(const char *state_dir, const struct disk_mark *m);
 [[nodiscard]] int successor_forget(const char *state_dir, const uint8_t uuid[16]);
+/* The same, but it keeps the note of a clean close. */
+[[nodiscard]] int successor_forget_move(const char *state_dir, const uint8_t uuid[16]);
 /* Returns 1 if the record names the disk with this mark, 0 if not, or -errno. */
 [[nodiscard]] int successor_is(const char *state_dir, const struct disk_mark *m);
 /* Before the saved state is opened with a disk. m: its mark, or NULL. */

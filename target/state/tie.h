@@ -15,6 +15,7 @@
 
 #include <sys/stat.h>
 
+#include "target/state/close_note.h"
 #include "target/state/mark.h"
 #include "target/state/saved.h"
 
@@ -51,6 +52,7 @@ struct tie_lun {
 	bool readonly; /* no initiator can write, so the mark is neither checked nor made */
 	bool adopt;    /* the administrator declares that they belong together from now on */
 	bool created;  /* the file at path did not exist until the backend was opened just now */
+	enum store_match match; /* of the disk with the note of its last close */
 };
 
 /*

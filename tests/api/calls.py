@@ -218,6 +218,16 @@ class Calls(Fixture):
         soon(lambda: re.search(":b attached 0=[0-9a-f]*\n", (self.dir / "state/host-luns").read_text()))
         self.gives("bad_argument", "deleteStaleLun", initiator=f"{IQN}:a", lun="4096")
 
+    def test_an_outdated_device_is_stale(self):
+        disk, hosts, initiator = self.create("d"), self.hosts(), f"{IQN}:a"
+        hosts.login("a")
+        self.gives(201, "createSnapshot", disk="d", snapshot="s")
+        hosts.write(0, disk, 1)
+        self.gives(200, "rollBack", disk="d", snapshot="s")
+        self.assertEqual(self.gives(200, "listStaleLuns", initiator=initiator)["luns"], [disk["lun"]])
+        self.assertTrue(self.gives(200, "deleteStaleLun", initiator=initiator, lun=str(disk["lun"]))["deleted"])
+        self.assertEqual((self.gives(200, "listStaleLuns", initiator=initiator)["luns"], self.gives(200, "getDisk", disk="d")), ([], disk))
+
     def test_own_number_is_not_stale(self):
         self.create("d")
         self.gives(200, "unmapDisk", disk="d", host="b")

@@ -25,6 +25,7 @@ TICK_MS = 900  # less than a lease
 class Gateway(CommandTest):
     """One daemon, with the methods of CommandTest. Images are opened with ceph/all.conf, and the table with ceph/NAME.conf."""
     DAEMON = "tests/mock/holdfastd"
+    __eq__, __hash__ = object.__eq__, object.__hash__  # TestCase would take all gateways for equal
 
     def __init__(self, cluster, number, sections):
         super().__init__()

@@ -91,7 +91,7 @@ class Session:
         """One login request, immediate (RFC 7143 11.12); the keys of the answer."""
         text = "".join(f"{k}={v}\0" for k, v in keys.items()).encode()
         bhs = struct.pack(">BBBBI6sHIHHII16x", 0x43, flags, 0, 0, len(text),
-                          b"\x80\0" + struct.pack(">I", isid), 0, 0, 0, 0, self.cmdsn,
+                          (isid if isid >> 32 else 0x80 << 40 | isid).to_bytes(6, "big"), 0, 0, 0, 0, self.cmdsn,
                           self.statsn)
         self.s.sendall(bhs + text + b"\0" * (-len(text) % 4))
         rsp, data = self.receive()

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/admin/status/outdated_hosts.h"
 
-#include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "target/runtime/base/hex.h"
 #include "target/runtime/base/host_steps.h"
@@ -11,20 +11,49 @@
 #include "target/serve/lu/lu.h"
 #include "target/serve/manage/outdated.h"
 
-struct outdated_check {
-	struct problem_list *problems;
-	json_t *luns; /* for each initiator, an object with the names of its outdated LUNs */
+/* A host has one problem, of the first of its devices that has gone furthest. */
+struct outdated_host {
+	char initiator[ISCSI_NAME_MAX + 1];
+	struct outdated_use worst; /* without its session */
+	json_t *luns;		   /* an object with the names of all its outdated LUNs */
 };
 
-static void note_lun(void *check, const struct host_device *d)
-{
-	const struct outdated_check *c = check;
-	const char *initiator = d->session->nexus->initiator;
+struct outdated_hosts {
+	struct outdated_host *v;
+	unsigned n;
+	bool incomplete;
+};
 
-	if (!json_object_get(c->luns, initiator))
-		json_object_set_new(c->luns, initiator, json_object());
-	json_object_set_new(json_object_get(c->luns, initiator), lu_known(d->lu)->name,
-			    json_true());
+/* NULL: out of memory. */
+static struct outdated_host *host_of(struct outdated_hosts *all, const struct outdated_use *u)
+{
+	const char *initiator = u->session->nexus->initiator;
+	struct outdated_host *h;
+
+	for (unsigned i = all->n; i--;)
+		if (!strcmp(all->v[i].initiator, initiator))
+			return &all->v[i];
+	h = reallocarray(all->v, all->n + 1, sizeof(*h));
+	if (!h)
+		return NULL;
+	all->v = h;
+	h += all->n++;
+	*h = (struct outdated_host){ .worst = *u, .luns = json_object() };
+	memcpy(h->initiator, initiator, strlen(initiator));
+	return h;
+}
+
+static void note_device(void *hosts, const struct outdated_use *u)
+{
+	struct outdated_hosts *all = hosts;
+	struct outdated_host *h = host_of(all, u);
+
+	all->incomplete |= !h;
+	if (!h)
+		return;
+	if (u->state > h->worst.state)
+		h->worst = *u;
+	json_object_set_new(h->luns, lu_known(u->lu)->name, json_true());
 }
 
 /* An admission covers all disks of a host, so its problem must show that there are more. */
@@ -45,12 +74,14 @@ static void name_other_luns(char *text, size_t size, json_t *luns, const char *l
 		(void)snprintf(text, size, "; its device for %s is outdated, too", first);
 }
 
-static void raise_outdated(const struct outdated_check *c, const struct host_device *d)
+static void raise_outdated(struct problem_list *problems, const struct outdated_host *h)
 {
-	const bool other_disk = d->in_use == DEVICE_OTHER_DISK;
-	const struct lu_ident *id = lu_known(d->lu);
-	struct problem problem = { PROBLEM_HOST_OUTDATED, d->session->nexus->initiator,
-				   .critical = d->refused, .lun = id->name };
+	const struct outdated_use *u = &h->worst;
+	const bool other_disk = u->verdict == DEVICE_OTHER_DISK, idle = u->state == DEVICE_IDLE;
+	const struct lu_ident *id = lu_known(u->lu);
+	struct problem problem = { idle ? PROBLEM_HOST_OUTDATED_IDLE : PROBLEM_HOST_OUTDATED,
+				   h->initiator, .critical = u->state == DEVICE_REFUSED,
+				   .lun = id->name };
 	char naa[2 * LU_NAA_LEN + 1], line[PROBLEM_TEXT_MAX], others[PROBLEM_TEXT_MAX] = "";
 
 	if (other_disk) {
@@ -62,69 +93,38 @@ static void raise_outdated(const struct outdated_check *c, const struct host_dev
 		problem.command =
 			(struct problem_command){ "create a new device, on a Linux host", line };
 	}
-	name_other_luns(others, sizeof(others), json_object_get(c->luns, problem.subject),
-			id->name);
-	problem_raise(c->problems, &problem,
-		      "%s uses a device for LUN %u (%s) that %s; its writes %s refused%s",
-		      problem.subject, d->lun, id->name,
+	name_other_luns(others, sizeof(others), h->luns, id->name);
+	problem_raise(problems, &problem,
+		      "%s %s a device for LUN %u (%s) that %s; its writes %s refused%s",
+		      h->initiator, idle ? "has not replaced" : "uses", u->lun, id->name,
 		      other_disk ? "was created for another disk" : "is older than the disk's data",
-		      d->refused ? "were" : "will be", others);
-}
-
-/* A host has one problem: of its first device with a refused write, or else of its first. */
-static void check_device(void *check, const struct host_device *d)
-{
-	const struct outdated_check *c = check;
-	struct problem_list *problems = c->problems;
-	const char *initiator = d->session->nexus->initiator;
-	struct problem *earlier = problem_list_find(problems, PROBLEM_HOST_OUTDATED, initiator);
-
-	if (!earlier) {
-		raise_outdated(c, d);
-	} else if (d->refused && !earlier->critical) {
-		const ptrdiff_t place = earlier - problems->items;
-
-		raise_outdated(c, d);
-		if (!problems->incomplete)
-			problems->items[place] = problems->items[--problems->count];
-	}
+		      problem.critical ? "were" : "will be", others);
 }
 
 void outdated_hosts_check(struct problem_list *problems)
 {
-	struct outdated_check check = { problems, json_object() };
+	struct outdated_hosts all = { 0 };
 
-	outdated_each_in_use(note_lun, &check);
-	outdated_each_in_use(check_device, &check);
-	json_decref(check.luns);
+	outdated_each(note_device, &all);
+	problems->incomplete |= all.incomplete;
+	for (unsigned i = 0; i < all.n; i++) {
+		raise_outdated(problems, &all.v[i]);
+		json_decref(all.v[i].luns);
+	}
+	free(all.v);
 }
 
-struct lu_hosts {
-	const struct lu *lu;
-	json_t *names;
-};
-
-static void add_name(void *hosts, const char *initiator)
+static void add_name(void *names, const char *initiator)
 {
-	const struct lu_hosts *h = hosts;
-
-	if (!json_has_text(h->names, initiator))
-		json_array_append_new(h->names, json_text(initiator));
-}
-
-static void add_user(void *hosts, const struct host_device *d)
-{
-	if (d->lu == ((const struct lu_hosts *)hosts)->lu)
-		add_name(hosts, d->session->nexus->initiator);
+	if (!json_has_text(names, initiator))
+		json_array_append_new(names, json_text(initiator));
 }
 
 json_t *outdated_hosts_of(const struct lu *lu)
 {
-	struct lu_hosts hosts = { lu, json_array() };
+	json_t *names = json_array();
 
-	if (backend_busy(lu->be)) /* another gateway may have a newer list */
-		return hosts.names;
-	outdated_each_host(lu, add_name, &hosts);
-	outdated_each_in_use(add_user, &hosts);
-	return hosts.names;
+	if (!backend_busy(lu->be))
+		outdated_each_host(lu, add_name, names);
+	return names;
 }

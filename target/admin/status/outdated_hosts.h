@@ -8,10 +8,7 @@
 struct lu;
 struct problem_list;
 
-/*
- * Raises a problem for each host that still uses an outdated device. A host that sends nothing has
- * none: it cannot be told from one that has detached the disk.
- */
+/* Raises a problem for each host that is logged in, and has an outdated device. */
 void outdated_hosts_check(struct problem_list *problems);
 /* A new array of the initiators that must create a new device before they write to an open LU. */
 json_t *outdated_hosts_of(const struct lu *lu);

@@ -31,6 +31,8 @@ void cluster_failing_luns(json_t *names);
 /* Likewise the note of health/cluster_alerts.h. */
 void cluster_alerts_note(json_t *note);
 
+const char *cluster_name(void); /* of this gateway */
+
 enum member_state { MEMBER_ALIVE, MEMBER_MAINTENANCE, MEMBER_DEAD, MEMBER_STOPPED };
 enum { MEMBERS_MAX = 2 * GATEWAYS_MAX };
 

@@ -19,7 +19,7 @@
 #include "target/serve/manage/handover_entry.h"
 #include "target/serve/manage/openers.h"
 #include "target/serve/manage/opening.h"
-#include "target/serve/manage/outdated.h"
+#include "target/serve/manage/outdated_lu.h"
 #include "target/serve/qos/drive.h"
 #include "target/serve/qos/host_rate.h"
 

@@ -27,6 +27,7 @@ enum {
 	/* For so long hosts get BUSY, and retry, if the cause may end by itself. */
 	SOON_MS = 10000,
 	AWAITED_MS = 5000,
+	USUAL_GRANULARITY = 4096, /* bytes; the actual one is not recorded */
 };
 
 void opening_start_journals(struct opening *o, const struct saved_image *img)
@@ -138,8 +139,10 @@ void opening_read_last_size(struct opening *o)
 	if (shown_get(daemon_state.state_dir, o->node->name, (uint16_t)o->l->lun, &last))
 		return;
 	/* Another disk may have had this number. */
-	if (!memcmp(last.uuid, o->uuid, sizeof(last.uuid)))
-		o->last_size = last.size;
+	if (memcmp(last.uuid, o->uuid, sizeof(last.uuid)) != 0)
+		return;
+	o->last_flags = last.flags;
+	o->last_size = last.size;
 }
 
 void opening_was_served(struct opening *o)
@@ -176,6 +179,11 @@ struct io_caps opening_caps_closed(const struct opening *o)
 	struct io_caps caps = { .align = 1, .readonly = o->l->readonly };
 	const uint64_t size = o->shared ? shared_size(o) : 0;
 
+	/* Linux asks only when it creates or rescans a device. */
+	if (o->last_flags & SHOWN_THIN) {
+		caps.discard_granularity = USUAL_GRANULARITY;
+		caps.discard_is_hint = o->last_flags & SHOWN_NO_LBPRZ;
+	}
 	if (!h || !h->same_lu || !lu_was_open(h) || h->disk.reconfigured)
 		return size ? backend_image_caps(size, o->l->readonly) : caps;
 	caps.size = h->disk.caps.size;

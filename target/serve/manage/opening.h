@@ -58,6 +58,7 @@ struct opening {
 	uint64_t told_size;	   /* last_size, or of a shared LUN as the table has or had it */
 	/* opening_read_last_size() */
 	_Atomic uint64_t last_size;
+	_Atomic uint32_t last_flags; /* enum shown_flag */
 	/* With LU_ELSEWHERE: of its seat. */
 	uint64_t told_epoch;
 	struct lu_active told_active;
@@ -109,9 +110,8 @@ bool opening_serve(struct opening *o);
 /* Compares what hosts see with what they saw last. told: as for shown_again_look(). */
 struct shown_again *opening_compare_shown(struct opening *o, uint32_t told);
 /*
- * Reads the size that hosts are told if the LU cannot be opened. Needs its identity. May block.
- * Do not call it for an offline LU: a host that boots would create a multipath device, on which vgs
- * hangs.
+ * Reads the size and the provisioning that hosts are told while the LU is not open. Needs its
+ * identity. May block.
  */
 void opening_read_last_size(struct opening *o);
 bool opening_is_new(const struct opening *o);
@@ -150,6 +150,23 @@ void opening_inherit_tried(struct opening *o, int r);
 void opening_inherit_pass_on(struct opening *o, struct lu_handover *h);
 /* As lus_wait_restored(). */
 bool opening_inherit_wait(bool witnesses_only, unsigned ms);
+
+/* ---- open_replaced.c; functions return 0, or -errno and a sentence --------------------------- */
+
+/* Sets tie->match. Before the store is opened, because that may change a file's mtime. */
+[[nodiscard]] int opening_compare_file(const struct opening *o, struct tie_lun *tie, char *err,
+				       size_t errlen);
+/* The same for an image that is open. Fills *note. */
+[[nodiscard]] int opening_compare_image(const struct opening *o, struct tie_lun *tie,
+					struct image_note *note, char *err, size_t errlen);
+/* After tie_open(), with the store's lock. */
+[[nodiscard]] int opening_end_note(const struct opening *o, struct image_note *note, char *err,
+				   size_t errlen);
+[[nodiscard]] int opening_open_outdated(struct opening *o, char *err, size_t errlen);
+/* After a failed attempt, whose change of the mtime must not look like another program's. */
+void opening_renew_note(const struct opening *o, const struct tie_lun *tie);
+/* Another gateway has the LU, as o->seat says. */
+void opening_stand_by(const struct opening *o);
 
 /* ---- open.c ---------------------------------------------------------------------------------- */
 

@@ -1,47 +1,67 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/serve/manage/outdated.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 #include "pr/state.h"
 #include "target/config/config_logins.h"
-#include "target/runtime/log/log.h"
-#include "target/serve/cluster/admin.h"
-#include "target/serve/cluster/hosts.h"
+#include "target/config/config_lookup.h"
+#include "target/runtime/base/fnv.h"
+#include "target/serve/cluster/cluster.h"
 #include "target/serve/lu/lu.h"
+#include "target/serve/lu/lun_map.h"
 #include "target/serve/manage/open.h"
 #include "target/serve/manage/outdated_record.h"
 #include "target/state/host_luns.h"
-#include "witness/picture.h"
+#include "target/state/known_nexus.h"
+#include "witness/doctor.h"
 
 /* session_devices.flags */
 enum {
-	CREATED = 1,   /* the session has created its device for the present LU */
-	UNWRITTEN = 2, /* it has created its device, and the host has not written since */
-	WROTE = 4,     /* through its present device */
-	KEPT = 8,      /* it uses a device that it has not created for the present LU */
+	CREATED = 1, /* the session has created its device for the present LU */
+	KEPT = 2,    /* it uses a device that it has not created for the present LU */
 };
 
-static CDS_LIST_HEAD(sessions); /* struct session_devices */
-static CDS_LIST_HEAD(in_use);	/* struct host_device */
+enum { BUCKETS = 256 };
 
-/* Includes s itself. The sessions of a host on a target share one host_entry. */
-#define for_each_path(path, s)                         \
-	cds_list_for_each_entry(path, &sessions, link) \
-		if ((path)->host == (s)->host)
+static struct cds_list_head buckets[BUCKETS]; /* struct session_devices, by initiator name */
+static CDS_LIST_HEAD(in_use);		      /* struct host_device */
+
+bool initiator_has_no_devices(const uint8_t isid[6])
+{
+	static const uint8_t ipxe[] = { 0x40, 0x00, 0x27, 0x23 }; /* enterprise number 10019 */
+
+	return witness_doctor_isid(isid) || !memcmp(isid, ipxe, sizeof(ipxe));
+}
+
+bool initiator_is_windows(const char *initiator)
+{
+	return !strncmp(initiator, IQN_WINDOWS, strlen(IQN_WINDOWS));
+}
 
 /* ---- with the lock --------------------------------------------------------------------------- */
 
+static struct cds_list_head *bucket_at(unsigned i)
+{
+	if (!buckets[i].next)
+		CDS_INIT_LIST_HEAD(&buckets[i]);
+	return &buckets[i];
+}
+
+static struct cds_list_head *bucket_of(const char *initiator)
+{
+	return bucket_at(fnv32_text(FNV32_START, initiator) % BUCKETS);
+}
+
+/* The sessions of a host on a target share one host_entry. */
 static bool any_path_has(const struct session_devices *s, uint16_t lun, unsigned flag)
 {
+	const struct cds_list_head *bucket = bucket_of(s->nexus->initiator);
 	const struct session_devices *path;
 
-	for_each_path(path, s)
-	{
-		if (path->flags[lun] & flag)
+	cds_list_for_each_entry(path, bucket, link)
+		if (path->host == s->host && path->flags[lun] & flag)
 			return true;
-	}
 	return false;
 }
 
@@ -61,6 +81,23 @@ static void note_use(struct host_device *d, enum device_verdict verdict, bool re
 	d->refused |= refused;
 }
 
+void outdated_end_uses(const struct lu *lu, bool (*match)(void *arg, const char *initiator),
+		       void *arg)
+{
+	struct host_device *d, *next;
+
+	cds_list_for_each_entry_safe(d, next, &in_use, link)
+		if (d->lu == lu && match(arg, d->session->nexus->initiator))
+			end_use(d);
+}
+
+static bool is_host_of(void *device, const char *initiator)
+{
+	const struct host_device *d = device;
+
+	return !strcmp(d->session->nexus->initiator, initiator);
+}
+
 /* Returns a device of d's host for the same LU that is in use with old data, or NULL. */
 static struct host_device *find_old_path(const struct host_device *d)
 {
@@ -73,33 +110,55 @@ static struct host_device *find_old_path(const struct host_device *d)
 	return NULL;
 }
 
-/* The path of s has a new device. Without memory, it stays outdated. */
-static void renew_path(struct outdated_record *r, const struct session_devices *s)
-{
-	struct outdated_list others = { 0 };
-	const struct session_devices *path;
-	bool ok = true;
+/* The next list of a record, in which one path has a new device. */
+struct renewal {
+	const struct outdated_record *r;
+	const struct nexus *created;
+	struct outdated_list list;
+	bool failed;
+};
 
-	outdated_record_drop_path(r, s->nexus);
-	if (!outdated_record_has_all_paths(r, s->nexus->initiator))
+static void keep_path(void *renewal, const struct nexus *path)
+{
+	struct renewal *n = renewal;
+	char why[1];
+
+	if (strcmp(path->initiator, n->created->initiator) != 0 || nexus_eq(path, n->created))
 		return;
-	for (unsigned i = 0; i < r->list.n; i++)
-		if (strcmp(r->list.v[i].nexus.initiator, s->nexus->initiator) != 0)
-			ok &= outdated_list_add(&others, &r->list.v[i]);
-	for_each_path(path, s)
-	{
-		if (!nexus_eq(path->nexus, s->nexus))
-			ok &= outdated_list_add(&others, &(struct outdated_device){ *path->nexus });
-	}
-	free(ok ? r->list.v : others.v);
-	if (ok)
-		r->list = others;
-	r->dirty |= ok;
+	if (initiator_has_no_devices(path->isid) || !outdated_list_has(&n->r->list, path) ||
+	    outdated_list_has(&n->list, path) || cluster_group_taken(path->tpgt, why, sizeof(why)))
+		return;
+	n->failed |= !outdated_list_add(&n->list, &(struct outdated_device){ .nexus = *path });
 }
 
-static bool is_windows(const char *initiator)
+/* Without memory, the path stays outdated. */
+void outdated_renew_path(struct outdated_record *r, const char *target, const struct nexus *path,
+			 bool after_logout)
 {
-	return !strncmp(initiator, IQN_WINDOWS, strlen(IQN_WINDOWS));
+	const struct cds_list_head *bucket = bucket_of(path->initiator);
+	struct renewal n = { r, path };
+	const struct session_devices *s;
+
+	/* Windows has one device for all paths, and probes it over only one of them. */
+	if (initiator_is_windows(path->initiator))
+		r->dirty |= outdated_list_drop_host(&r->list, path->initiator);
+	if (!after_logout && !outdated_list_has_all_paths(&r->list, path->initiator)) {
+		r->dirty |= outdated_list_drop_path(&r->list, path);
+		return;
+	}
+	for (const struct outdated_device *d = r->list.v; d < r->list.v + r->list.n; d++)
+		if (strcmp(d->nexus.initiator, path->initiator) != 0)
+			n.failed |= !outdated_list_add(&n.list, d);
+	n.failed |= n.list.n == r->list.n; /* the host is not listed */
+	cds_list_for_each_entry(s, bucket, link)
+		if (!strcmp(s->target, target))
+			keep_path(&n, s->nexus);
+	if (!after_logout)
+		known_nexus_each(target, KNOWN_NEXUS_MAX, keep_path, &n);
+	free(n.failed ? n.list.v : r->list.v);
+	if (!n.failed)
+		r->list = n.list;
+	r->dirty |= !n.failed;
 }
 
 /* Windows registers only for a cluster, which may have a single node, and any initiator name. */
@@ -110,26 +169,38 @@ static bool is_windows_cluster_node(const char *initiator, const struct lu_value
 	for (unsigned i = 0; i < v->pr->nregs; i++) {
 		pr_nexus(v->pr, i, &n);
 		if (!strcmp(n.initiator, initiator))
-			return is_windows(initiator) || witness_key_is_windows(v->pr->regs[i].key);
+			return initiator_is_windows(initiator) ||
+			       witness_key_is_windows(v->pr->regs[i].key);
 	}
 	return false;
 }
 
-static void end_uses_of_host(const struct lu *lu, const char *initiator)
+/* r is the record of the disk, or NULL. */
+static bool had_other_disk(const struct session_devices *s, uint16_t lun, uint64_t disk,
+			   const struct outdated_record *r)
 {
-	struct host_device *d, *next;
+	const uint64_t other = host_luns_other(s->host, lun, disk);
 
-	cds_list_for_each_entry_safe(d, next, &in_use, link)
-		if (d->lu == lu && !strcmp(d->session->nexus->initiator, initiator))
-			end_use(d);
+	return other && !outdated_record_was(r, other);
 }
 
 /* ---- sessions -------------------------------------------------------------------------------- */
 
 void session_devices_begin(struct session_devices *s)
 {
+	CDS_INIT_LIST_HEAD(&s->link);
+	if (initiator_has_no_devices(s->nexus->isid))
+		return;
 	pthread_mutex_lock(&outdated_lock);
-	cds_list_add_tail(&s->link, &sessions);
+	cds_list_add_tail(&s->link, bucket_of(s->nexus->initiator));
+	pthread_mutex_unlock(&outdated_lock);
+}
+
+void session_devices_see(struct session_devices *s, const struct lun_map *map, bool after_logout)
+{
+	pthread_mutex_lock(&outdated_lock);
+	s->map = map;
+	s->after_logout = after_logout;
 	pthread_mutex_unlock(&outdated_lock);
 }
 
@@ -144,79 +215,71 @@ void host_device_end(struct host_device *d)
 {
 	pthread_mutex_lock(&outdated_lock);
 	end_use(d);
-	d->session->flags[d->lun] &= (uint8_t)~(CREATED | KEPT);
+	d->session->flags[d->lun] = 0;
+	d->session->after_logout = false; /* the flags no longer show all its devices */
 	pthread_mutex_unlock(&outdated_lock);
 }
 
-void host_device_elsewhere(struct host_device *d)
+bool host_device_created(struct host_device *d, const struct lu_value *v, bool after_logout)
 {
-	pthread_mutex_lock(&outdated_lock);
-	d->session->flags[d->lun] &= (uint8_t)~UNWRITTEN;
-	pthread_mutex_unlock(&outdated_lock);
-}
-
-void host_device_created(struct host_device *d, const struct lu_value *v)
-{
-	const uint64_t disk = opening_disk_id(d->lu->opening);
-	/* A gateway does not learn of the writes that other gateways take. */
-	const bool sees_writes = !d->lu->share;
+	const struct opening *o = d->lu->opening;
+	/* The ID of an image is known here, also while the gateways have it offline. */
+	const uint64_t disk = config_disk_id(opening_lun(o), lu_known(d->lu)->uuid);
+	const struct nexus *path = d->session->nexus;
 	struct outdated_record *r;
-	bool all_paths_new;
+	bool all_paths_new, has_old_path;
 
 	pthread_mutex_lock(&outdated_lock);
-	/* The list of a closed LU is updated when it is opened. */
-	r = v->not_ready ? NULL : outdated_record_find(disk);
-	d->session->flags[d->lun] = CREATED | (sees_writes ? UNWRITTEN : 0);
+	r = v->not_ready && disk ? outdated_record_get(disk) : outdated_record_find(disk);
+	d->session->flags[d->lun] = CREATED;
+	d->created = true;
 	end_use(d);
-	if (r)
-		renew_path(r, d->session);
+	if (initiator_is_windows(path->initiator))
+		outdated_end_uses(d->lu, is_host_of, d);
+	if (r && (r->loaded || !v->not_ready))
+		outdated_renew_path(r, d->session->target, path, after_logout);
+	else if (r)
+		outdated_record_defer(r, path, after_logout);
 	all_paths_new = !any_path_has(d->session, d->lun, KEPT);
+	has_old_path = find_old_path(d);
 	outdated_record_commit(r);
 	if (all_paths_new)
-		host_luns_renew(d->session->host, d->lun, disk);
+		host_luns_renew(d->session->host, d->lun, opening_disk_id(o));
+	return has_old_path;
 }
 
-static void note_write(struct host_device *d)
-{
-	struct session_devices *path;
-
-	for_each_path(path, d->session)
-	{
-		path->flags[d->lun] &= (uint8_t)~UNWRITTEN;
-	}
-	d->session->flags[d->lun] |= WROTE;
-}
-
-static enum device_verdict judge(const struct host_device *d, struct outdated_record *r,
-				 const struct lu_value *v, bool had_other_disk)
+static enum device_verdict judge(struct host_device *d, struct outdated_record *r,
+				 const struct lu_value *v, bool other_disk)
 {
 	const struct nexus *n = d->session->nexus;
 
-	if (had_other_disk && !(d->session->flags[d->lun] & CREATED))
+	if (other_disk && !(d->session->flags[d->lun] & CREATED))
 		return DEVICE_OTHER_DISK;
-	if (outdated_record_has(r, n) && is_windows_cluster_node(n->initiator, v)) {
-		outdated_record_drop_host(r, n->initiator);
-		end_uses_of_host(d->lu, n->initiator);
-	}
-	return outdated_record_has(r, n) ? DEVICE_OLD_DATA : DEVICE_CURRENT;
+	if (!r || !outdated_list_has(&r->list, n))
+		return DEVICE_CURRENT;
+	if (!is_windows_cluster_node(n->initiator, v))
+		return DEVICE_OLD_DATA;
+	r->dirty |= outdated_list_drop_host(&r->list, n->initiator);
+	outdated_end_uses(d->lu, is_host_of, d);
+	return DEVICE_CURRENT;
 }
 
 enum device_verdict host_device_check(struct host_device *d, const struct lu_value *v, bool writes)
 {
 	const uint64_t disk = opening_disk_id(d->lu->opening);
-	const bool had_other_disk = host_luns_set(d->session->host, d->lun, disk);
+	const bool other_id = host_luns_set(d->session->host, d->lun, disk);
 	uint8_t *flags = &d->session->flags[d->lun];
 	struct host_device *outdated = d;
 	enum device_verdict verdict;
 	struct outdated_record *r;
+	bool other_disk;
 
 	pthread_mutex_lock(&outdated_lock);
 	r = outdated_record_find(disk);
+	other_disk = other_id && had_other_disk(d->session, d->lun, disk, r);
 	if (!(*flags & CREATED))
 		*flags |= KEPT;
-	if (d->lu->share)
-		*flags &= (uint8_t)~UNWRITTEN;
-	verdict = judge(d, r, v, had_other_disk);
+	verdict = judge(d, r, v, other_disk);
 	if (!verdict) {
 		end_use(d);
 		outdated = writes ? find_old_path(d) : NULL;
@@ -224,217 +287,73 @@ enum device_verdict host_device_check(struct host_device *d, const struct lu_val
 	}
 	if (verdict)
 		note_use(outdated, verdict, writes);
-	else if (writes)
-		note_write(d);
 	outdated_record_commit(r);
+	if (other_id && !other_disk) /* its image was renamed */
+		host_luns_renew(d->session->host, d->lun, disk);
 	return verdict;
 }
 
-/* ---- opening a LU ---------------------------------------------------------------------------- */
+/* ---- the status ------------------------------------------------------------------------------ */
 
-/* The hosts that may have a device of a disk. */
-struct attached {
-	uint64_t disk;
-	struct outdated_list hosts;
-	unsigned windows; /* of them */
-	int err;
-};
-
-static void add_attached(void *attached, const struct host_luns *h)
+/* What a write of the session to entry i of its map would meet. */
+static enum device_verdict foresee(const struct session_devices *s, unsigned i)
 {
-	struct outdated_device host = { .all_paths = true };
-	struct attached *a = attached;
-	bool has_disk = false;
+	const struct lu *lu = s->map->lus[i];
+	const uint16_t lun = s->map->scsi.luns[i];
+	const uint64_t disk = opening_disk_id(lu->opening);
+	const struct outdated_record *r = outdated_record_find(disk);
 
-	for (unsigned lun = 0; h->attached && lun < h->ndisks; lun++)
-		has_disk |= h->disks[lun] == a->disk;
-	for (unsigned i = 0; has_disk && i < a->hosts.n; i++)
-		has_disk = strcmp(a->hosts.v[i].nexus.initiator, h->initiator) != 0;
-	if (!has_disk)
-		return;
-	memcpy(host.nexus.initiator, h->initiator, strlen(h->initiator));
-	a->windows += is_windows(h->initiator);
-	if (!outdated_list_add(&a->hosts, &host))
-		a->err = -ENOMEM;
+	if (!r || !r->loaded || s->map->readonly[i] || (s->after_logout && !s->flags[lun]))
+		return DEVICE_CURRENT;
+	if (!(s->flags[lun] & CREATED) && had_other_disk(s, lun, disk, r))
+		return DEVICE_OTHER_DISK;
+	return outdated_list_has(&r->list, s->nexus) ? DEVICE_OLD_DATA : DEVICE_CURRENT;
 }
 
-static void add_hosts_of_gateways(struct attached *a)
+static void each_idle(const struct session_devices *s,
+		      void (*fn)(void *arg, const struct outdated_use *u), void *arg)
 {
-	struct cluster_member members[MEMBERS_MAX];
-	const unsigned n = cluster_members(members);
+	for (unsigned i = 0; s->map && i < s->map->scsi.nluns; i++) {
+		const struct outdated_use u = { s, s->map->lus[i], s->map->scsi.luns[i],
+						foresee(s, i), DEVICE_IDLE };
 
-	for (unsigned i = 0; i < n && !a->err; i++) {
-		const int err = cluster_host_luns(members[i].g.name, add_attached, a);
-
-		/* A damaged record counts up to its damage. */
-		if (err && err != -EBADMSG)
-			a->err = err;
+		if (u.verdict && !opening_lun(u.lu->opening)->readonly)
+			fn(arg, &u);
 	}
-	cluster_members_free(members, n);
 }
 
-static int list_attached(struct outdated_record *r, const struct lu *lu)
-{
-	struct attached a = { .disk = r->disk, .err = host_luns_complete() };
-	unsigned n;
-	struct host_luns *hosts = host_luns_copy(&n);
-
-	if (!hosts)
-		return -ENOMEM;
-	for (unsigned i = 0; i < n; i++)
-		add_attached(&a, &hosts[i]);
-	free(hosts);
-	if (lu->share)
-		add_hosts_of_gateways(&a);
-	pthread_mutex_lock(&outdated_lock);
-	for (unsigned i = 0; !a.err && i < a.hosts.n; i++) {
-		const char *initiator = a.hosts.v[i].nexus.initiator;
-
-		outdated_record_drop_host(r, initiator);
-		/* Windows hosts can share a disk only as a cluster. */
-		if (a.windows > 1 && is_windows(initiator))
-			continue;
-		r->dirty = true;
-		a.err = outdated_list_add(&r->list, &a.hosts.v[i]) ? 0 : -ENOMEM;
-	}
-	pthread_mutex_unlock(&outdated_lock);
-	free(a.hosts.v);
-	return a.err;
-}
-
-static bool has_unwritten_device(const struct session_devices *s, uint16_t lun, uint64_t disk)
-{
-	const uint64_t seen = host_luns_get(s->host, lun);
-
-	/* A gateway knows no disk behind the number of an offline LUN. */
-	if (seen && seen != disk)
-		return false;
-	return s->flags[lun] & UNWRITTEN && !any_path_has(s, lun, WROTE);
-}
-
-static void spare_unwritten(struct outdated_record *r, const char *target, uint16_t lun)
+void outdated_each(void (*fn)(void *arg, const struct outdated_use *u), void *arg)
 {
 	const struct session_devices *s;
-
-	pthread_mutex_lock(&outdated_lock);
-	cds_list_for_each_entry(s, &sessions, link)
-		if (!strcmp(s->target, target) && outdated_record_has(r, s->nexus) &&
-		    has_unwritten_device(s, lun, r->disk))
-			renew_path(r, s);
-	pthread_mutex_unlock(&outdated_lock);
-}
-
-/* Sets *r to NULL if the disk has no list, and needs none. */
-static int find_record(uint64_t disk, const struct outdated_place *p, bool replaced,
-		       struct outdated_record **r)
-{
-	struct outdated_list stored;
-	const int err = outdated_list_load(p, &stored);
-	const bool needed = replaced || stored.n || err;
-
-	free(stored.v);
-	pthread_mutex_lock(&outdated_lock);
-	*r = needed ? outdated_record_get(disk) : outdated_record_find(disk);
-	pthread_mutex_unlock(&outdated_lock);
-	return needed && !*r ? -ENOMEM : 0;
-}
-
-int outdated_open(const struct lu *lu, const char *target, uint64_t disk,
-		  const struct outdated_place *p)
-{
-	struct outdated_record *r;
-	int err = replaced_lookup(p);
-	const bool replaced = !err;
-
-	if (err && err != -ENOENT)
-		return err;
-	err = find_record(disk, p, replaced, &r);
-	if (err || !r)
-		return err;
-	err = outdated_record_load(r, p);
-	if (err == -EBADMSG)
-		log_warn("event=outdated_damaged lun=%s msg=\"its list of outdated devices is "
-			 "damaged, so the devices of all its hosts count as outdated\"",
-			 lu->id.name);
-	if (err == -EBADMSG || (!err && replaced))
-		err = list_attached(r, lu);
-	if (err)
-		return err;
-	spare_unwritten(r, target, lu->id.lun);
-	return outdated_record_store(r) ?: replaced ? replaced_forget(p) : 0;
-}
-
-/* ---- the administrator ----------------------------------------------------------------------- */
-
-bool outdated_any(uint64_t disk)
-{
-	const struct outdated_record *r;
-	bool any;
-
-	pthread_mutex_lock(&outdated_lock);
-	r = outdated_record_find(disk);
-	any = r && r->list.n;
-	pthread_mutex_unlock(&outdated_lock);
-	return any;
-}
-
-void outdated_each_in_use(void (*fn)(void *arg, const struct host_device *d), void *arg)
-{
 	const struct host_device *d;
 
 	pthread_mutex_lock(&outdated_lock);
 	cds_list_for_each_entry(d, &in_use, link)
-		fn(arg, d);
+		fn(arg, &(struct outdated_use){ d->session, d->lu, d->lun, d->in_use,
+						d->refused ? DEVICE_REFUSED : DEVICE_USED });
 	pthread_mutex_unlock(&outdated_lock);
+	/* The lock is released after each host, because reactors wait for it. */
+	for (unsigned i = 0; i < BUCKETS; i++) {
+		pthread_mutex_lock(&outdated_lock);
+		cds_list_for_each_entry(s, bucket_at(i), link)
+			each_idle(s, fn, arg);
+		pthread_mutex_unlock(&outdated_lock);
+	}
 }
 
 void outdated_each_host(const struct lu *lu, void (*fn)(void *arg, const char *initiator),
 			void *arg)
 {
 	const struct outdated_record *r;
+	const struct host_device *d;
 
 	pthread_mutex_lock(&outdated_lock);
 	r = outdated_record_find(opening_disk_id(lu->opening));
 	for (unsigned i = 0; r && i < r->list.n; i++)
 		if (r->list.v[i].all_paths)
 			fn(arg, r->list.v[i].nexus.initiator);
+	cds_list_for_each_entry(d, &in_use, link)
+		if (d->lu == lu)
+			fn(arg, d->session->nexus->initiator);
 	pthread_mutex_unlock(&outdated_lock);
-}
-
-static void admit_listed(struct outdated_record *r, const struct outdated_admission *a)
-{
-	for (unsigned i = 0; r && i < r->list.n;) {
-		const struct nexus n = r->list.v[i].nexus;
-
-		if (!a->match(a->arg, n.initiator)) {
-			i++;
-			continue;
-		}
-		if (r->list.v[i].all_paths)
-			a->admitted(a->arg, n.initiator);
-		outdated_record_drop_host(r, n.initiator);
-	}
-}
-
-int outdated_admit(const struct lu *lu, const struct outdated_admission *a)
-{
-	struct host_device *d, *next;
-	struct outdated_record *r;
-
-	pthread_mutex_lock(&outdated_lock);
-	r = outdated_record_find(opening_disk_id(lu->opening));
-	admit_listed(r, a);
-	cds_list_for_each_entry_safe(d, next, &in_use, link) {
-		if (d->lu != lu || !a->match(a->arg, d->session->nexus->initiator))
-			continue;
-		a->admitted(a->arg, d->session->nexus->initiator);
-		end_use(d);
-	}
-	pthread_mutex_unlock(&outdated_lock);
-	return r ? outdated_record_store(r) : 0;
-}
-
-void outdated_end(void)
-{
-	outdated_records_end();
 }

@@ -5,19 +5,22 @@
  * writes would corrupt the disk. They are refused until the host has created a new device
  * (net/device_scan.h), or the administrator vouches for the host.
  *
- * Replaced data is noted before it changes (state/outdated_file.h). The next opening of the LU then
- * lists each host that has not logged out (state/host_luns.h), with two exceptions: a host that has
- * not written since this program saw it create its device, and the nodes of a Windows cluster,
- * whose reservation has shown that the disk was not online.
+ * Data is replaced by Holdfast, which notes that beforehand (state/outdated_file.h), or by another
+ * program while the LU is closed (state/close_note.h). The next opening of the LU then lists each
+ * host that has not logged out (state/host_luns.h), with two exceptions: a device that was created
+ * while the LU was closed, and the nodes of a Windows cluster, whose reservation has shown that the
+ * disk was not online.
  *
- * A new device counts only for its own path. The host's other sessions stay outdated, and while one
- * of them uses its old device, the new path may not write either: it may have joined the old
- * multipath device.
+ * A new device counts only for its own path. All other paths that the host has had on this server
+ * stay outdated, with or without a session (state/known_nexus.h), and each gateway has a list of its
+ * own. A path that the host has never had is not outdated any more, because libiscsi reconnects with
+ * a new ISID. While a path uses its old device, the new one may not write either: it may have joined
+ * the old multipath device.
  *
  * For a changed number, host_luns.h keeps the old disk until the host has created new devices.
  *
  * A session asks here at its first command and its first write to a LU, and for each command while
- * its device is outdated. Other commands take no lock.
+ * its device is outdated. Other commands take no lock. outdated_lu.h has the side of the LUs.
  */
 #ifndef TARGET_MANAGE_OUTDATED_H
 #define TARGET_MANAGE_OUTDATED_H
@@ -29,7 +32,7 @@
 struct host_entry;
 struct lu;
 struct lu_value;
-struct outdated_place;
+struct lun_map;
 
 enum device_verdict {
 	DEVICE_CURRENT,
@@ -39,10 +42,12 @@ enum device_verdict {
 
 /* What is known about the devices of one session. */
 struct session_devices {
-	struct cds_list_head link;
 	const struct nexus *nexus;
 	const char *target;
 	struct host_entry *host;
+	const struct lun_map *map; /* NULL until session_devices_see() */
+	bool after_logout;	   /* so it began without devices */
+	struct cds_list_head link;
 	uint8_t flags[LUN_MAX + 1]; /* by LUN number */
 };
 
@@ -52,49 +57,51 @@ struct host_device {
 	const struct lu *lu;
 	uint16_t lun;
 	enum device_verdict in_use; /* unless DEVICE_CURRENT: it is outdated, and still used */
+	bool created;		    /* for this LU, as far as this program has seen */
 	bool refused;		    /* a write was refused */
 	struct cds_list_head link;  /* while in_use */
 };
 
-/* These six: on the session's reactor. v is the LU's value there. */
-void session_devices_begin(struct session_devices *s); /* its members before `flags` are set */
-void session_devices_end(struct session_devices *s);   /* after host_device_end() of all */
-void host_device_created(struct host_device *d, const struct lu_value *v);
+/*
+ * Whether this initiator caches no blocks, so that nothing of it can be outdated: iPXE, and `holdfast
+ * doctor`. Both borrow the name of a host, and say nothing about its devices. Pure.
+ */
+bool initiator_has_no_devices(const uint8_t isid[6]);
+
+/* These seven: on the session's reactor. v is the LU's value there. */
+void session_devices_begin(struct session_devices *s); /* its first three members are set */
+/* The session sees these LUNs from now on. The former map is not used after the call. */
+void session_devices_see(struct session_devices *s, const struct lun_map *map, bool after_logout);
+void session_devices_end(struct session_devices *s); /* after host_device_end() of all */
+/*
+ * after_logout: the host has logged out of all its paths since it had the last device. Returns
+ * whether another path still uses its old device.
+ */
+bool host_device_created(struct host_device *d, const struct lu_value *v, bool after_logout);
 /* The LU must be ready. */
 enum device_verdict host_device_check(struct host_device *d, const struct lu_value *v, bool writes);
 void host_device_end(struct host_device *d); /* the session no longer has this LU */
-/* Another gateway serves the LU, so the host may write unseen. */
-void host_device_elsewhere(struct host_device *d);
 
+/* An outdated device of a session. */
+struct outdated_use {
+	const struct session_devices *session;
+	const struct lu *lu;
+	uint16_t lun;
+	enum device_verdict verdict;
+	enum {
+		DEVICE_IDLE,
+		DEVICE_USED,
+		DEVICE_REFUSED
+	} state; /* idle: it may have been deleted */
+};
 /*
- * Reads the list of a LU that is about to be served, and completes it if the data was replaced.
- * disk: its config_disk_id(). Returns 0 or -errno. May block.
+ * Calls fn for each of those through which a host could try to write to a LU that is served, here or
+ * by another gateway; for some of them twice. fn runs under a lock, and must not call these
+ * functions. Any thread but a reactor, within a visit.
  */
-[[nodiscard]] int outdated_open(const struct lu *lu, const char *target, uint64_t disk,
-				const struct outdated_place *p);
-/* Whether the disk's list has entries. Any thread. */
-bool outdated_any(uint64_t disk);
-
-/*
- * Calls fn for each outdated device that is in use, and for each host that has not created any new
- * device for the LU. fn runs under a lock, and must not call these functions. Any thread.
- */
-void outdated_each_in_use(void (*fn)(void *arg, const struct host_device *d), void *arg);
+void outdated_each(void (*fn)(void *arg, const struct outdated_use *u), void *arg);
+/* The same for the hosts that have not created any new device for lu, or that use an old one. */
 void outdated_each_host(const struct lu *lu, void (*fn)(void *arg, const char *initiator),
 			void *arg);
-
-/*
- * The administrator vouches for the devices of an open LU on the hosts for which match() is true.
- * Calls admitted() for each host that had an outdated one, perhaps repeatedly. Both run under the
- * lock. Changed numbers need host_luns_renew() before. Returns 0 or -errno. May block.
- */
-struct outdated_admission {
-	bool (*match)(void *arg, const char *initiator);
-	void (*admitted)(void *arg, const char *initiator);
-	void *arg;
-};
-[[nodiscard]] int outdated_admit(const struct lu *lu, const struct outdated_admission *a);
-
-void outdated_end(void); /* no session and no work is left */
 
 #endif

@@ -6,13 +6,16 @@
 #include <urcu/compiler.h>
 
 #include "target/runtime/log/log.h"
+#include "target/state/known_nexus.h"
+
+enum { BUCKETS = 1024 };
 
 pthread_mutex_t outdated_lock = PTHREAD_MUTEX_INITIALIZER;
-static struct outdated_record *records;
+static struct outdated_record *records[BUCKETS];
 
 struct outdated_record *outdated_record_find(uint64_t disk)
 {
-	struct outdated_record *r = records;
+	struct outdated_record *r = records[disk % BUCKETS];
 
 	while (r && r->disk != disk)
 		r = r->next;
@@ -30,63 +33,42 @@ struct outdated_record *outdated_record_get(uint64_t disk)
 		return NULL;
 	pthread_mutex_init(&r->file_lock, NULL);
 	r->disk = disk;
-	r->next = records;
-	records = r;
+	r->next = records[disk % BUCKETS];
+	records[disk % BUCKETS] = r;
 	return r;
 }
 
 void outdated_records_end(void)
 {
-	for (struct outdated_record *r; (r = records);) {
-		records = r->next;
-		pthread_mutex_destroy(&r->file_lock);
-		free(r->list.v);
-		free(r->dir);
-		free(r);
-	}
+	for (unsigned i = 0; i < BUCKETS; i++)
+		for (struct outdated_record *r; (r = records[i]);) {
+			records[i] = r->next;
+			pthread_mutex_destroy(&r->file_lock);
+			free(r->list.v);
+			free(r->deferred.v);
+			free(r->dir);
+			free(r);
+		}
 }
 
-/* ---- entries --------------------------------------------------------------------------------- */
-
-static bool is_of_host(const struct outdated_device *d, const char *initiator)
+bool outdated_record_was(const struct outdated_record *r, uint64_t disk)
 {
-	return !strcmp(d->nexus.initiator, initiator);
-}
-
-bool outdated_record_has_all_paths(const struct outdated_record *r, const char *initiator)
-{
-	for (unsigned i = 0; r && i < r->list.n; i++)
-		if (r->list.v[i].all_paths && is_of_host(&r->list.v[i], initiator))
+	for (unsigned i = 0; r && i < IMAGE_NAMES_MAX; i++)
+		if (r->former[i] == disk)
 			return true;
 	return false;
 }
 
-bool outdated_record_has(const struct outdated_record *r, const struct nexus *n)
+void outdated_record_defer(struct outdated_record *r, const struct nexus *path, bool after_logout)
 {
-	for (unsigned i = 0; r && i < r->list.n; i++)
-		if (nexus_eq(&r->list.v[i].nexus, n))
-			return true;
-	return outdated_record_has_all_paths(r, n->initiator);
-}
-
-static void drop_entry(struct outdated_record *r, unsigned i)
-{
-	r->list.v[i] = r->list.v[--r->list.n];
-	r->dirty = true;
-}
-
-void outdated_record_drop_path(struct outdated_record *r, const struct nexus *n)
-{
-	for (unsigned i = r->list.n; i--;)
-		if (!r->list.v[i].all_paths && nexus_eq(&r->list.v[i].nexus, n))
-			drop_entry(r, i);
-}
-
-void outdated_record_drop_host(struct outdated_record *r, const char *initiator)
-{
-	for (unsigned i = r->list.n; i--;)
-		if (is_of_host(&r->list.v[i], initiator))
-			drop_entry(r, i);
+	for (struct outdated_device *d = r->deferred.v; d < r->deferred.v + r->deferred.n; d++)
+		if (nexus_eq(&d->nexus, path)) {
+			d->all_paths |= after_logout;
+			return;
+		}
+	if (r->deferred.n < KNOWN_NEXUS_MAX)
+		(void)outdated_list_add(&r->deferred,
+					&(struct outdated_device){ *path, after_logout });
 }
 
 /* ---- the file -------------------------------------------------------------------------------- */
@@ -99,14 +81,13 @@ static int store_changes(struct outdated_record *r)
 	int err = 0;
 
 	pthread_mutex_lock(&outdated_lock);
-	dirty = r->dirty;
+	dirty = r->dirty && r->dir;
 	r->dirty = false;
 	for (unsigned i = 0; dirty && !err && i < r->list.n; i++)
 		err = outdated_list_add(&copy, &r->list.v[i]) ? 0 : -ENOMEM;
 	pthread_mutex_unlock(&outdated_lock);
 	if (dirty && !err)
-		err = outdated_list_store(&(struct outdated_place){ r->dir, r->uuid, r->image },
-					  &copy);
+		err = outdated_list_store(&r->place, &copy);
 	free(copy.v);
 	pthread_mutex_lock(&outdated_lock);
 	r->dirty |= err != 0;
@@ -124,21 +105,18 @@ int outdated_record_store(struct outdated_record *r)
 	return err;
 }
 
-int outdated_record_load(struct outdated_record *r, const struct outdated_place *p)
+/* With file_lock. Takes over dir, which is a copy of p->dir. */
+static int load_from(struct outdated_record *r, const struct outdated_place *p, char *dir)
 {
 	struct outdated_list list = { 0 };
-	char *dir = strdup(p->dir);
-	int err;
+	int err = store_changes(r);
 
-	if (!dir)
-		return -ENOMEM;
-	pthread_mutex_lock(&r->file_lock);
-	/* In Ceph, an earlier epoch has another directory, and its changes are void. */
-	err = r->dir && !strcmp(r->dir, dir) ? store_changes(r) : 0;
+	if (err == -ESHUTDOWN) /* an owner of a later epoch has written the list */
+		err = 0;
 	free(r->dir);
 	r->dir = dir;
 	memcpy(r->uuid, p->uuid, sizeof(r->uuid));
-	r->image = p->image;
+	r->place = (struct outdated_place){ r->dir, r->uuid, p->image, p->gateway };
 	err = err ?: outdated_list_load(p, &list);
 	pthread_mutex_lock(&outdated_lock);
 	if (!err || err == -EBADMSG) {
@@ -147,7 +125,26 @@ int outdated_record_load(struct outdated_record *r, const struct outdated_place 
 		r->dirty = err;
 	}
 	pthread_mutex_unlock(&outdated_lock);
+	return err;
+}
+
+int outdated_record_load(struct outdated_record *r, const struct outdated_place *p, uint64_t epoch)
+{
+	char *dir = strdup(p->dir);
+	bool stale;
+	int err;
+
+	if (!dir)
+		return -ENOMEM;
+	pthread_mutex_lock(&r->file_lock);
+	pthread_mutex_lock(&outdated_lock);
+	stale = r->epoch != epoch;
+	r->loaded &= stale; /* a device that is created during the read must not be lost */
+	pthread_mutex_unlock(&outdated_lock);
+	err = stale ? -ESTALE : load_from(r, p, dir);
 	pthread_mutex_unlock(&r->file_lock);
+	if (stale)
+		free(dir);
 	return err;
 }
 

@@ -11,7 +11,7 @@
 #include "target/runtime/base/alloc.h"
 #include "target/runtime/log/log.h"
 #include "target/serve/manage/admission.h"
-#include "target/serve/manage/outdated.h"
+#include "target/serve/manage/outdated_lu.h"
 #include "target/serve/qos/host_rate.h"
 #include "target/serve/manage/open.h"
 #include "target/runtime/loop/buf.h"

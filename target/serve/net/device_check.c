@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/serve/net/device_check.h"
 
+#include <stdlib.h>
+
 #include "scsi/table.h"
 #include "target/runtime/log/log.h"
+#include "target/serve/manage/open.h"
 #include "target/serve/net/conn.h"
-#include "witness/doctor.h"
 
 static const struct lu_value *value_of(const struct task_set *ts)
 {
@@ -39,6 +41,41 @@ static enum device_verdict check_use(struct task_set *ts, bool writes)
 	return verdict;
 }
 
+struct ping_request {
+	struct msg msg;
+	const struct host_entry *host; /* only compared */
+};
+
+static void ping_path(struct conn *c, void *request)
+{
+	const struct ping_request *rq = request;
+
+	if (c->state == CONN_FULL && !c->hold && !c->close_after_tx && c->session->host == rq->host)
+		conn_ping(c);
+}
+
+static void ping_paths_here(struct msg *m)
+{
+	conn_each(ping_path, m);
+	free(m);
+}
+
+/*
+ * A host that has crashed and booted resets its former connections when they are pinged, long before
+ * they would time out. Until then, their devices keep its new ones from writing.
+ */
+static void ping_paths(const struct host_entry *host)
+{
+	for (unsigned i = 0; i < reactor_count(); i++) {
+		struct ping_request *rq = malloc(sizeof(*rq));
+
+		if (!rq)
+			return;
+		*rq = (struct ping_request){ .msg.fn = ping_paths_here, .host = host };
+		reactor_send(reactor_at(i), &rq->msg);
+	}
+}
+
 static void check_command(struct task *t)
 {
 	struct scsi_cmd *c = &t->cmd.scsi;
@@ -48,16 +85,17 @@ static void check_command(struct task *t)
 	const struct scsi_op *op = scsi_op_find(c->cdb, v, &bad_action);
 	const unsigned flags = op ? op->flags : 0;
 	const bool writes = flags & OP_WRITE && !c->readonly;
-	const enum scan_result scan = device_scan_note(ts->session, c->lun, c->cdb, writes);
+	const enum scan_result scan = device_scan_note(ts->session, c->lun, v, c->cdb, writes);
 	enum device_verdict verdict;
 
-	if (scan == SCAN_CREATED) {
-		host_device_created(&ts->device, v);
+	if (scan == SCAN_CREATED || scan == SCAN_AFTER_LOGOUT) {
+		if (host_device_created(&ts->device, v, scan == SCAN_AFTER_LOGOUT))
+			ping_paths(ts->session->host);
 		ts->checked = CHECKED_NOTHING;
 	}
-	if (v->away == LU_ELSEWHERE && !ts->elsewhere)
-		host_device_elsewhere(&ts->device);
-	ts->elsewhere = v->away == LU_ELSEWHERE;
+	/* With a size, the host would create a multipath device, on which vgs hangs. */
+	c->sizeless = v->not_ready && !opening_lun(ts->device.lu->opening)->online &&
+		      (scan == SCAN_PROBING || ts->device.created);
 	if (scan == SCAN_PROBING) {
 		if (ts->checked == CHECKED_WRITE) /* a write would end the scan */
 			ts->checked = CHECKED_USE;
@@ -69,15 +107,14 @@ static void check_command(struct task *t)
 		c->readonly = true;
 }
 
-/* `holdfast doctor` borrows the name of a host, but has no devices. */
-static bool is_doctor(const struct session *s)
+static bool has_no_devices(const struct session *s)
 {
-	return witness_doctor_isid(s->nexus->nexus.isid);
+	return initiator_has_no_devices(s->nexus->nexus.isid);
 }
 
 void device_check(struct task *t)
 {
-	if (is_doctor(t->session))
+	if (has_no_devices(t->session))
 		t->set->checked = CHECKED_WRITE;
 	else
 		check_command(t);
@@ -89,5 +126,5 @@ bool device_check_copy(struct lun_gate *g)
 
 	if (ts->checked == CHECKED_WRITE)
 		return false;
-	return !ts->session || (!is_doctor(ts->session) && check_use(ts, true));
+	return !ts->session || (!has_no_devices(ts->session) && check_use(ts, true));
 }

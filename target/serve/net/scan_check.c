@@ -8,7 +8,6 @@
 #include "target/serve/manage/admission.h"
 #include "target/serve/net/conn.h"
 #include "target/serve/net/session.h"
-#include "witness/doctor.h"
 
 static const char not_admitted[] = "the host is not admitted after a recovery";
 
@@ -57,8 +56,7 @@ static enum admission_verdict update_check(struct session *s)
 	const struct nexus *n = &s->nexus->nexus;
 	enum admission_verdict verdict = admission_verdict(n->initiator, s->node->name);
 
-	/* `holdfast doctor` borrows the name of a host, but says nothing about its devices. */
-	if (verdict == ADMIT_UNSCANNED && witness_doctor_isid(n->isid))
+	if (verdict == ADMIT_UNSCANNED && initiator_has_no_devices(n->isid))
 		verdict = ADMIT_FREE;
 	s->scan.must_scan |= verdict == ADMIT_UNSCANNED;
 	s->scan.over = verdict == ADMIT_FREE || (verdict == ADMIT_SCANNED && !s->scan.must_scan);

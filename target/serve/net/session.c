@@ -15,7 +15,6 @@
 #include "target/serve/net/session.h"
 #include "target/serve/net/stall.h"
 #include "target/serve/observe/witness.h"
-#include "witness/doctor.h"
 
 static void nexus_gone(void *entry)
 {
@@ -25,9 +24,11 @@ static void nexus_gone(void *entry)
 /* login: the disks may have changed while no reload could check it, as over a restart. */
 static void record_luns(struct session *s, bool login)
 {
-	if (login)
+	if (login) {
 		s->device_scan.after_logout =
 			host_luns_prune(s->host, s->map->scsi.luns, s->map->scsi.nluns);
+		session_devices_see(&s->devices, s->map, s->device_scan.after_logout);
+	}
 	for (unsigned i = 0; i < s->map->scsi.nluns; i++) {
 		const struct lu *lu = s->map->lus[i];
 		const uint64_t disk = opening_disk_id(lu->opening);
@@ -71,8 +72,9 @@ struct session *session_alloc(struct conn *c, uint16_t tsih, const struct nexus 
 	if (!s)
 		return NULL;
 	if (node)
-		s->host = witness_doctor_isid(n->isid) ? host_luns_login_unlisted()
-						       : host_luns_login(node->name, n->initiator);
+		s->host = initiator_has_no_devices(n->isid)
+				  ? host_luns_login_unlisted()
+				  : host_luns_login(node->name, n->initiator);
 	/* The registry keeps its entry until no I/O of the nexus is in a backend. */
 	s->nexus = !node || s->host ? nexus_ref_new(n, nexus_gone, e) : NULL;
 	if (!s->nexus) {
@@ -86,6 +88,7 @@ struct session *session_alloc(struct conn *c, uint16_t tsih, const struct nexus 
 		s->devices.target = node->name;
 		s->devices.host = s->host;
 		session_devices_begin(&s->devices);
+		session_devices_see(&s->devices, map, false);
 	}
 	memcpy(s->nexus->peer, c->from, sizeof(c->from));
 	s->entry = e;
@@ -291,6 +294,7 @@ void session_remap(struct session *s, const struct lun_map *map)
 	}
 	witness_remap(s->map, map, &s->nexus->nexus);
 	s->map = map;
+	session_devices_see(&s->devices, map, s->devices.after_logout);
 	cds_list_for_each_entry(t, &s->tasks, link)
 		task_remap(t, map);
 	if (s->conn->rx.task)

@@ -227,6 +227,8 @@ int snapshot_job_start(const struct snapshot_request *rq, uint64_t *id, struct e
 bool snapshot_job_progress(uint64_t id, struct snapshot_progress *out);
 /* A copy of the result of a task that has ended; or NULL. An upgrade does not keep it. */
 json_t *snapshot_job_output(uint64_t id);
+/* A new array of the first 256 warnings of a job that runs or has ended; NULL: it has none. */
+json_t *snapshot_job_warnings(uint64_t id);
 
 /* Starts the thread that runs schedules and keeps the reserve, or logs why not. Main thread. */
 void snapshot_schedule_start(void);

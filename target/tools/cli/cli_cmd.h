@@ -49,7 +49,8 @@ struct cli_cmd {
 		*except; /* those of the section that the command refuses, such as "size online" */
 	bool clones;	 /* it also refuses those that follow from the origin */
 	bool force;	 /* needs --force or --dry-run */
-	bool file;	 /* sends the JSON document in FILE, or from standard input */
+	bool checks_force; /* its function checks that, with cli_is_confirmed() */
+	bool file;	   /* sends the JSON document in FILE, or from standard input */
 	const char *help;
 	void (*show)(FILE *out, json_t *result);
 	/* Reads a file that must be given, and asks no daemon. */

@@ -37,6 +37,9 @@ static inline bool cli_flag(const struct cli_args *a, const char *name)
 	return cli_given(a, name) != NULL;
 }
 
+/* Whether a command that takes something away has --force or --dry-run. If not, it says so. */
+bool cli_is_confirmed(const struct cli_args *a, const char *command, bool has_dry_run);
+
 /*
  * Returns the exit status. Once a file may be written, SIGINT, SIGTERM and SIGHUP stay blocked
  * until the program ends, so that the transaction is completed.

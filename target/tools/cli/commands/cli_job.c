@@ -42,19 +42,29 @@ void cli_job_clear(struct cli_job *j)
 	cli_progress_clear(&j->line);
 }
 
+/* Once for each text. */
+static void print_warning(struct cli_job *j, json_t *warning)
+{
+	char text[1024];
+
+	if (!json_is_string(warning) || json_has_text(j->warnings, json_string_value(warning)))
+		return;
+	cli_job_clear(j);
+	cli_notice("WARNING: %s", cli_text(warning, CLI_TEXT, text, sizeof(text)));
+	j->warnings = j->warnings ?: json_array();
+	json_array_append(j->warnings, warning);
+}
+
 static json_t *request(void *arg, json_t *rq)
 {
 	struct cli_job *j = arg;
 	json_t *answer = cli_reader_ask(&j->reader, j->args->socket, rq);
-	json_t *warning = cli_at(answer, "result.warning");
-	char text[1024];
+	json_t *warning;
+	size_t i;
 
-	if (json_is_string(warning) && !json_equal(warning, j->warning)) {
-		cli_job_clear(j);
-		cli_notice("WARNING: %s", cli_text(warning, CLI_TEXT, text, sizeof(text)));
-		json_decref(j->warning);
-		j->warning = json_incref(warning);
-	}
+	json_array_foreach(cli_at(answer, "result.all_warnings"), i, warning)
+		print_warning(j, warning);
+	print_warning(j, cli_at(answer, "result.warning"));
 	return answer;
 }
 
@@ -147,7 +157,7 @@ void cli_job_end(struct cli_job *j)
 {
 	cli_reader_close(&j->reader);
 	json_decref(j->state);
-	json_decref(j->warning);
+	json_decref(j->warnings);
 	if (!stopped_by)
 		return;
 	cli_error_print_json(TXN_OK);

@@ -18,7 +18,7 @@ struct cli_job {
 	const char *doing;	/* for the progress line */
 	const char *unattended; /* advice for when this program stops waiting; NULL: none */
 	json_t *state;		/* the daemon's answers, merged; owned */
-	json_t *warning;	/* the last one that was printed; owned */
+	json_t *warnings;	/* those that were printed, or NULL; owned */
 	struct cli_reader reader;
 	struct cli_progress line;
 	struct txn_options options;

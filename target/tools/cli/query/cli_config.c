@@ -235,7 +235,8 @@ void cli_show_admitted(FILE *out, json_t *result)
 	json_t *item;
 	size_t i;
 
-	if (!json_array_size(cli_at(result, "admitted")))
+	if (!json_array_size(cli_at(result, "admitted")) &&
+	    !json_array_size(cli_at(result, "offline_luns")))
 		(void)fputs("No host to admit.\n", out);
 	json_array_foreach(cli_at(result, "admitted"), i, item)
 		(void)fprintf(out, "%s is admitted\n", json_string_value(item) ?: "");
@@ -243,8 +244,7 @@ void cli_show_admitted(FILE *out, json_t *result)
 		(void)fprintf(out, "%s\n", string(item, "text"));
 	json_array_foreach(cli_at(result, "offline_luns"), i, item)
 		(void)fprintf(out,
-			      "LUN %s is offline, so no host is admitted to it. Bring it online "
-			      "first.\n",
+			      "LUN %s is offline. The admission applies when it comes online.\n",
 			      json_string_value(item) ?: "");
 }
 
