@@ -3,7 +3,9 @@
 
 #include <glob.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
+#include "target/runtime/base/btrfs_id.h"
 #include "target/runtime/base/fnv.h"
 #include "target/runtime/base/sysfs.h"
 
@@ -35,46 +37,83 @@ static bool is_partition(const char *dir)
 	return file_line(path, "", number, sizeof(number));
 }
 
+/* Returns whether the pattern matches anything. */
 /* NOLINTNEXTLINE(misc-no-recursion): at most LAYERS_MAX deep */
-static void disks_collect(struct disks *disks, const char *link, unsigned layer)
+static bool disks_collect(struct disks *disks, const char *pattern, unsigned layer)
 {
-	char dir[PATH_MAX], pattern[PATH_MAX + sizeof("/slaves/*")];
-	glob_t lower = { 0 };
+	char dir[PATH_MAX], lower[PATH_MAX + sizeof("/slaves/*")];
+	glob_t links = { 0 };
+	const bool any = layer < LAYERS_MAX && !glob(pattern, 0, NULL, &links);
 
-	if (layer == LAYERS_MAX || !realpath(link, dir))
-		return;
-	if (is_partition(dir)) /* its directory is in that of its disk */
-		*strrchr(dir, '/') = '\0';
-	(void)snprintf(pattern, sizeof(pattern), "%s/slaves/*", dir);
-	if (glob(pattern, 0, NULL, &lower))
-		disks_add(disks, dir);
-	for (size_t i = 0; i < lower.gl_pathc; i++)
-		disks_collect(disks, lower.gl_pathv[i], layer + 1);
-	globfree(&lower);
+	for (size_t i = 0; any && i < links.gl_pathc; i++) {
+		if (!realpath(links.gl_pathv[i], dir))
+			continue;
+		if (is_partition(dir)) /* its directory is in that of its disk */
+			*strrchr(dir, '/') = '\0';
+		(void)snprintf(lower, sizeof(lower), "%s/slaves/*", dir);
+		if (!disks_collect(disks, lower, layer + 1))
+			disks_add(disks, dir);
+	}
+	globfree(&links);
+	return any;
 }
 
-uint64_t drive_id_in_sysfs(const char *dir, dev_t dev)
+uint64_t drive_id_in_sysfs(const char *pattern, dev_t otherwise)
 {
 	struct disks disks = { 0 };
 	uint64_t sum = 0;
 
-	disks_collect(&disks, dir, 0);
-	/* btrfs, ZFS and NFS have no device in sysfs. Then the file system stands for its drive. */
-	if (!disks.n)
-		return UINT64_C(1) << 62 | dev;
+	disks_collect(&disks, pattern, 0);
+	if (!disks.n) /* as for NFS */
+		return UINT64_C(1) << 62 | otherwise;
 	for (unsigned i = 0; i < disks.n; i++)
 		sum += disks.hashes[i];
 	return sum ?: 1;
 }
 
-uint64_t drive_id_of_device(dev_t dev)
+/* Writes the name of the ZFS dataset that has this st_dev. */
+static bool find_mounted_dataset(dev_t dev, char name[NAME_MAX + 1])
 {
-	char dir[SYSFS_PATH_MAX];
+	static const char type[] = " - zfs ";
+	FILE *f = fopen("/proc/self/mountinfo", "re");
+	char line[PATH_MAX], number[32];
+	bool found = false;
 
-	return drive_id_in_sysfs(sysfs_path(dir, dev, ""), dev);
+	(void)snprintf(number, sizeof(number), " %u:%u ", major(dev), minor(dev));
+	while (f && !found && fgets(line, sizeof(line), f)) {
+		const char *at = strstr(line, type);
+
+		found = at && strstr(line, number) && sscanf(at + strlen(type), "%255s", name) == 1;
+	}
+	if (f)
+		(void)fclose(f);
+	return found;
 }
 
-uint64_t drive_id_of_pool(const char *ceph_conf, const char *pool)
+/* The datasets and volumes of a pool have device numbers of their own, and no disks in sysfs. */
+static uint64_t id_of_zfs_pool(dev_t dev, bool is_device)
 {
-	return fnv64_text(fnv64_bytes(FNV64_START, ceph_conf, strlen(ceph_conf) + 1), pool) ?: 1;
+	char record[sizeof(UDEV_RECORD) + 32], name[NAME_MAX + 1];
+
+	(void)snprintf(record, sizeof(record), UDEV_RECORD "%u:%u", major(dev), minor(dev));
+	if (is_device ? !file_line(record, "S:zvol/", name, sizeof(name))
+		      : major(dev) || !find_mounted_dataset(dev, name))
+		return 0;
+	return fnv64_bytes(FNV64_START, name, strcspn(name, "/")) ?: 1;
+}
+
+uint64_t drive_id_of(int fd)
+{
+	char pattern[SYSFS_PATH_MAX], uuid[BTRFS_UUID_TEXT];
+	struct stat st;
+	dev_t dev;
+
+	if (fstat(fd, &st))
+		return 0;
+	dev = S_ISBLK(st.st_mode) ? st.st_rdev : st.st_dev;
+	if (S_ISREG(st.st_mode) && btrfs_id_of(fd, uuid))
+		(void)snprintf(pattern, sizeof(pattern), "/sys/fs/btrfs/%s/devices/*", uuid);
+	else
+		sysfs_path(pattern, dev, "");
+	return id_of_zfs_pool(dev, S_ISBLK(st.st_mode)) ?: drive_id_in_sysfs(pattern, dev);
 }

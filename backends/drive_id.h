@@ -10,13 +10,15 @@
 #include <sys/types.h>
 
 /*
- * For a block device, or the st_dev of a file. It is equal for devices that lie on the same set of
- * whole disks, through partitions, device mapper, md and DRBD. May block.
+ * For an open file or block device; 0 after an error. It is equal for stores on the same set of
+ * whole disks, through partitions, device mapper, md, DRBD and btrfs, and for those in
+ * one ZFS pool. May block.
  */
-uint64_t drive_id_of_device(dev_t dev);
-/* The same for a device's directory in sysfs. */
-uint64_t drive_id_in_sysfs(const char *dir, dev_t dev);
-/* For the images of a Ceph pool. */
-uint64_t drive_id_of_pool(const char *ceph_conf, const char *pool);
+uint64_t drive_id_of(int fd);
+/*
+ * The same for the directories of devices in sysfs that a pattern of glob(3) matches. `otherwise`
+ * stands for the drive if there are none.
+ */
+uint64_t drive_id_in_sysfs(const char *pattern, dev_t otherwise);
 
 #endif

@@ -11,7 +11,6 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "backends/drive_id.h"
 #include "backends/rbd/rbd.h"
 
 typedef unsigned long long ull;
@@ -423,7 +422,6 @@ static struct image *image_new(struct backend *be, const struct backend_options 
 	m->seize = o->seize;
 	m->lease = o->lease;
 	m->seize_arg = o->seize_arg;
-	__atomic_store_n(&be->drive, drive_id_of_pool(o->ceph_conf, o->pool), __ATOMIC_RELAXED);
 	snprintf(m->name, sizeof(m->name), "%s", o->name ? o->name : "");
 	snprintf(m->label, len, "%s/%s%s%s", o->pool, space, *space ? "/" : "", o->image);
 	m->image_name = m->label + strlen(m->label) - strlen(o->image);

@@ -43,6 +43,7 @@ static void test_stacked_devices(void)
 	CU_ASSERT(id_of("other") == id_of("sdb") && id_of("sdb") != id_of("sda"));
 	CU_ASSERT(id_of("md1") == id_of("md0") && id_of("on_md") == id_of("md0"));
 	CU_ASSERT(id_of("md0") != id_of("sdb") && id_of("md0") != id_of("sdc"));
+	CU_ASSERT(id_of("sd[bc]/sd?1") == id_of("md0")); /* as for the devices of a btrfs */
 	shell("rm -r \"$PWD\"");
 }
 
@@ -51,8 +52,6 @@ static void test_stores_without_a_device(void)
 	CU_ASSERT(drive_id_in_sysfs("/dev/null/none", 0) != 0);
 	CU_ASSERT(drive_id_in_sysfs("/dev/null/none", 40) !=
 		  drive_id_in_sysfs("/dev/null/none", 41));
-	CU_ASSERT(drive_id_of_pool("a.conf", "hdd") != drive_id_of_pool("a.conf", "ssd"));
-	CU_ASSERT(drive_id_of_pool("a.conf", "hdd") != drive_id_of_pool("b.conf", "hdd"));
 }
 
 UNIT_MAIN("drive_id", UNIT(test_stacked_devices), UNIT(test_stores_without_a_device))

@@ -9,6 +9,10 @@
 #include <jansson.h>
 #include <sys/types.h>
 
+enum { BTRFS_UUID_TEXT = 37 };
+
+/* Writes the UUID of the file system of fd (not O_PATH). False: it is no Btrfs. May block. */
+bool btrfs_id_of(int fd, char uuid[BTRFS_UUID_TEXT]);
 /* Records the file system of fd (not O_PATH), whose st_dev is dev. A thread that may block. */
 void btrfs_id_record(int fd, dev_t dev);
 /* Appends each recorded "MAJOR:MINOR" of that file system to the array. Any thread; no I/O. */

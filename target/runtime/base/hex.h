@@ -33,4 +33,17 @@ static inline bool hex_get(const char *text, uint8_t *out, size_t n)
 	return true;
 }
 
+/* Writes the 36 characters of a UUID, and a NUL. */
+static inline void hex_put_uuid(char out[37], const uint8_t uuid[16])
+{
+	static const uint8_t lengths[] = { 4, 2, 2, 2, 6 };
+
+	for (size_t i = 0; i < sizeof(lengths); i++) {
+		hex_put(out, uuid, lengths[i]);
+		uuid += lengths[i];
+		out += 2 * (size_t)lengths[i];
+		*out++ = i + 1 < sizeof(lengths) ? '-' : '\0';
+	}
+}
+
 #endif

@@ -32,7 +32,7 @@ struct gate_flows {
 
 /* ---- the view's drive ----------------------------------------------------------------------- */
 
-static uint64_t drive_id_of(const struct lu_view *p)
+static uint64_t drive_of_view(const struct lu_view *p)
 {
 	return p->lu->id.witness ? 0 : backend_drive(p->be);
 }
@@ -48,25 +48,40 @@ static void forget_former_drive(struct lu_view *p, uint64_t id)
 
 void drive_queue_attach(struct lu_view *p)
 {
-	const uint64_t id = drive_id_of(p), window = p->lu->inherited_window;
+	const uint64_t id = drive_of_view(p), window = p->lu->inherited_window;
 
 	if (id && !p->drive)
 		p->drive = window ? drive_get(id, window) : drive_find(id);
 }
 
-void drive_queue_measure(struct lu_cmd *c, uint64_t latency_ns)
+static void measure(struct lu_cmd *c, uint64_t latency_ns)
 {
 	struct lu_view *p = c->gate->view;
-	const uint64_t id = drive_id_of(p);
+	const uint64_t id = drive_of_view(p);
 
-	/* A store that fails requests at once has not become fast. */
-	if (!id || c->io.result || (c->io.op != IO_READ && c->io.op != IO_WRITE))
+	if (!id)
 		return;
 	forget_former_drive(p, id);
 	if (!p->drive)
 		p->drive = drive_get(id, 0);
 	if (p->drive)
 		drive_measure(p->drive, c->io.len, latency_ns, reactor_now());
+}
+
+void drive_queue_measure(struct lu_cmd *c, uint64_t latency_ns)
+{
+	const struct lu_view *p = c->gate->view;
+	const bool is_moving = p->be != p->lu->be;
+
+	/* A store that fails requests at once has not become fast. */
+	if (!c->io.result && (c->io.op == IO_READ || (c->io.op == IO_WRITE && !is_moving)))
+		measure(c, latency_ns);
+}
+
+void drive_queue_write_stored(struct lu_cmd *c, uint64_t latency_ns)
+{
+	if (drive_queue_measures(c, latency_ns))
+		measure(c, latency_ns);
 }
 
 /* ---- flows ---------------------------------------------------------------------------------- */

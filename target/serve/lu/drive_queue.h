@@ -45,15 +45,22 @@ static inline bool drive_queue_holds(struct lu_cmd *c, const struct drive_queue_
 /* c has a flow, and has ended, is over for its initiator, or begins a flush. */
 void drive_queue_leave(struct lu_cmd *c);
 
+static inline bool drive_queue_measures(const struct lu_cmd *c, uint64_t latency_ns)
+{
+	const struct drive *d = c->gate->view->drive;
+
+	return latency_ns > WINDOW_SLOW_NS || (d && drive_has_window(d));
+}
+
 void drive_queue_measure(struct lu_cmd *c, uint64_t latency_ns);
 /* The backend has ended a unit of c. */
 static inline void drive_queue_unit_ended(struct lu_cmd *c, uint64_t latency_ns)
 {
-	const struct drive *d = c->gate->view->drive;
-
-	if (latency_ns > WINDOW_SLOW_NS || (d && drive_has_window(d)))
+	if (drive_queue_measures(c, latency_ns))
 		drive_queue_measure(c, latency_ns);
 }
+/* While the LU is being moved, this measures its writes: the old drive has ended one. */
+void drive_queue_write_stored(struct lu_cmd *c, uint64_t latency_ns);
 
 /* How long c has waited here, if it has a flow. */
 static inline uint64_t drive_queue_waited_ns(const struct lu_cmd *c)

@@ -111,13 +111,6 @@ static int empty_file(struct mirror *m)
 	return m->preallocate ? store_fallocate(&m->to, 0, 0, m->size) : 0;
 }
 
-static uint64_t drive_of(const struct store *s)
-{
-	struct stat st;
-
-	return fstat(s->fd, &st) ? 0 : drive_id_of_device(s->device ? st.st_rdev : st.st_dev);
-}
-
 static void begin_copy(struct mirror *m)
 {
 	const int flags = O_RDWR | (m->to_file ? O_NOFOLLOW : O_EXCL);
@@ -132,7 +125,7 @@ static void begin_copy(struct mirror *m)
 			    obstacle ?: strerror(-err));
 		return;
 	}
-	m->to_drive = drive_of(&m->to);
+	m->to_drive = drive_id_of(m->to.fd);
 	pthread_mutex_lock(&m->lu_lock);
 	if (m->lu)
 		mirror_insert_filter(m);

@@ -13,6 +13,7 @@
 #include "target/runtime/base/completion.h"
 #include "target/runtime/base/min.h"
 #include "target/runtime/loop/rcall.h"
+#include "target/serve/lu/lu_cmd.h"
 #include "target/serve/manage/mirror_parts.h"
 
 enum { ZERO_PIECE = 16 << 20, WAIT_SLICE_MS = 1000 };
@@ -166,6 +167,7 @@ static void change_done(struct io_req *io)
 
 	/* The filter has no reflinks, so a clone does not get here. */
 	assert(io->op == IO_WRITE || io->op == IO_DISCARD || io->op == IO_ZERO);
+	lu_cmd_drive_ended(f->up, io->result);
 	if (io->result) /* a part of it may be on the disk */
 		mirror_fail(m, "backend", "a write to the old storage has failed: %s",
 			    strerror(-io->result));

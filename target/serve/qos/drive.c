@@ -11,6 +11,12 @@
 
 /* The step is near the golden section, so that any run of throws is spread evenly. */
 enum { DICE_SIDES = 1024, DICE_STEP = 633 };
+enum {
+	PEAK_MS = 500,	   /* so long a latency counts as the longest one */
+	QUICK_OF_PEAK = 4, /* a request that takes at most this part of it is quick, too */
+	SLOW_PENALTY = 3,
+	ALLOWANCE_SPARE = 32, /* requests beyond twice the flow's queue */
+};
 
 static pthread_mutex_t list_lock = PTHREAD_MUTEX_INITIALIZER;
 static CDS_LIST_HEAD(drives);
@@ -94,6 +100,31 @@ static double share_of(const struct drive *d, const struct drive_flow *f)
 	return (double)window / 2 * (1.0 / d->flows + (double)f->wanted / (double)d->wanted);
 }
 
+static bool is_slow_lately(const struct drive *d, uint64_t now)
+{
+	return d->slow_ns && now <= d->slow_ns + DRIVE_SATURATED_GAP_MS * MS;
+}
+
+/* What a flow has earned beside one slow period says nothing about the next, as after idle time. */
+static uint64_t allowance_of(const struct drive *d, const struct drive_flow *f)
+{
+	return f->allowance_ns >= d->slow_since_ns ? f->allowance : 0;
+}
+
+static void update_allowance(const struct drive *d, struct drive_flow *f,
+			     const struct drive_request *r, uint64_t now)
+{
+	const uint64_t quick_ns = max_u64(WINDOW_QUICK_NS, d->peak_ns / QUICK_OF_PEAK);
+	const uint64_t most = 2 * f->wanted + (uint64_t)ALLOWANCE_SPARE * r->cost;
+
+	f->allowance = is_slow_lately(d, now) ? allowance_of(d, f) : 0;
+	f->allowance_ns = now;
+	if (now > r->admitted_ns + quick_ns)
+		f->allowance -= min_u64(f->allowance, (uint64_t)SLOW_PENALTY * r->cost);
+	else if (is_slow_lately(d, now) && f->allowance < most)
+		f->allowance += r->cost;
+}
+
 static bool has_room(const struct drive *d, const struct drive_flow *f, uint32_t cost)
 {
 	const bool others_wait = d->wanted - d->running > f->wanted - f->running;
@@ -101,7 +132,7 @@ static bool has_room(const struct drive *d, const struct drive_flow *f, uint32_t
 	/* A share of 1.5 requests is 1 and 2 in turn, so that the shares add up to the window. */
 	const double fraction = (double)(f->dice % DICE_SIDES) / DICE_SIDES;
 
-	if (!counted || !d->window.size)
+	if (!counted || !d->window.size || counted <= allowance_of(d, f))
 		return true;
 	if (!others_wait && d->running + cost <= d->window.size)
 		return true;
@@ -152,6 +183,7 @@ void drive_leave(struct drive *d, struct drive_flow *f, const struct drive_reque
 		f->running -= r->cost;
 		if (r->admitted_ns < f->overdue_ns)
 			f->overdue -= r->cost;
+		update_allowance(d, f, r, now);
 		f->progress_ns = now;
 		f->dice += DICE_STEP;
 	}
@@ -166,6 +198,19 @@ static bool was_held_lately(const struct drive *d, uint64_t now)
 	return d->held_ns && now <= d->held_ns + DRIVE_SATURATED_GAP_MS * MS;
 }
 
+static void note_latency(struct drive *d, uint64_t latency_ns, uint64_t now)
+{
+	if (latency_ns >= d->peak_ns || now > d->peak_at_ns + PEAK_MS * MS) {
+		d->peak_ns = latency_ns;
+		d->peak_at_ns = now;
+	}
+	if (latency_ns <= WINDOW_QUICK_NS)
+		return;
+	if (!is_slow_lately(d, now))
+		d->slow_since_ns = now;
+	d->slow_ns = now;
+}
+
 void drive_measure(struct drive *d, uint64_t len, uint64_t latency_ns, uint64_t now)
 {
 	struct window_load load;
@@ -174,6 +219,7 @@ void drive_measure(struct drive *d, uint64_t len, uint64_t latency_ns, uint64_t 
 	load = (struct window_load){ .running = d->running,
 				     .smallest = max_u64(d->flows, 2) * WINDOW_COMMAND,
 				     .held = d->wanted > d->running };
+	note_latency(d, latency_ns, now);
 	drive_window_note(&d->window, cost_of(len), latency_ns, now, load);
 	if (drive_has_window(d) != (d->window.size != 0))
 		__atomic_store_n(&d->has_window, d->window.size != 0, __ATOMIC_RELAXED);

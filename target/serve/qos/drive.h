@@ -9,6 +9,11 @@
  * Each flow may always have one request in the drive. So a quiet host and a heartbeat never wait
  * here, and a flow never has to wake another one.
  *
+ * The window may delay only a request that would have waited in the drive anyway. But a store need
+ * not be one queue: it may have an ailing disk, a cache or several tiers. So a flow earns an
+ * allowance beyond its share with each request that is quick while others are slow, and loses three
+ * times as much with each slow one. On a uniform drive, no flow keeps any.
+ *
  * Times are ns of reactor_now(). Any thread; a flow is used by one thread at a time.
  */
 #ifndef TARGET_QOS_DRIVE_H
@@ -42,6 +47,8 @@ struct drive {
 	unsigned flows;			 /* that want something */
 	unsigned arrivals;		 /* of flows */
 	uint64_t held_since_ns, held_ns; /* completions while requests waited: first and last */
+	uint64_t slow_since_ns, slow_ns; /* slow completions without a long gap: first and last */
+	uint64_t peak_ns, peak_at_ns;	 /* the longest recent latency, and when it ended */
 };
 
 /* All zeroes is a flow that wants nothing. Only then may it change its drive. */
@@ -50,6 +57,7 @@ struct drive_flow {
 	uint64_t overdue;    /* of `running` */
 	uint64_t overdue_ns; /* requests that were admitted before then are overdue */
 	uint64_t progress_ns;
+	uint64_t allowance, allowance_ns; /* cost; and when it last changed */
 	unsigned dice;
 };
 
