@@ -806,7 +806,8 @@ also have mode 0640 and that user's primary group.
 	The response to a write, WRITE SAME, UNMAP or copy when the backing file system is full.
 	With error, it fails immediately. With pause, it gets BUSY after 0.4 s. Windows then retries
 	it for about 30 seconds, and Linux for three minutes. They lose no data if space is freed in
-	that time. Default: error.
+	that time. QEMU's own initiator always gets the error, for which it pauses its virtual machine.
+	Default: error.
 
 *iops:* _NUMBER_
 	The maximum number of reads and writes per second on this LUN, summed over all hosts,
@@ -1022,7 +1023,8 @@ as reads within 8 MiB of such a write. So the first renewal of a session may wai
 commands.
 
 When a host's queued commands would take more than about 15 seconds at the limit, further commands
-get TASK SET FULL. The host then queues them itself, so they do not time out.
+get TASK SET FULL. The host then queues them itself, so they do not time out. QEMU's own initiator
+has no timeout, so its commands all wait in the daemon.
 
 # EXAMPLES
 

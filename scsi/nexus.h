@@ -25,6 +25,16 @@ static inline bool nexus_same_iport(const struct nexus *a, const struct nexus *b
 	return !memcmp(a->isid, b->isid, sizeof(a->isid)) && !strcmp(a->initiator, b->initiator);
 }
 
+/*
+ * Whether it has the ISID that libiscsi chooses: a random one with the qualifier 0. QEMU, which uses
+ * that library, has no timeout for a command. But it fails one after the eighth BUSY or TASK SET
+ * FULL, which may come within seconds (block/iscsi.c). Pure.
+ */
+static inline bool nexus_is_libiscsi(const struct nexus *n)
+{
+	return n->isid[0] == 0x80 && !n->isid[4] && !n->isid[5];
+}
+
 static inline bool nexus_eq(const struct nexus *a, const struct nexus *b)
 {
 	return a->tpgt == b->tpgt && nexus_same_iport(a, b);

@@ -148,6 +148,11 @@ if mount -t tmpfs -o size=40M tmpfs "$D/full" 2> /dev/null; then
 	write_3() { tell write 0 3 512 && [ "$answer" != "status 02" ]; }
 	soon write_3
 	ok "with on_full: pause the host waits" [ "$answer" = "status 08" ]
+	tell isid 0
+	ok "a session of libiscsi" told "open 2" login $IQN:t $IQN:n2
+	ok "has no unit attention" soon told "" ask 1 3 000000000000
+	ok "gets the error, because QEMU pauses for that" told "status 02" write 1 3 512
+	ok "each time" told "status 02" write 1 3 512
 	rm "$D/full/other"
 	ok "until there is space" told "status 00" write 0 3 512
 	ok "all is well again" soon thin thin ready

@@ -207,7 +207,7 @@ CASE(zeroes_cost_no_bandwidth)
 
 /* ---- commands that wait ---- */
 
-static struct request *queued[180];
+static struct request *queued[250];
 
 /*
  * Sends n writes to a LUN 0 that has had a pause, and lets the daemon receive them. With iops: 10,
@@ -447,6 +447,24 @@ CASE(first_heartbeat_passes_a_full_queue)
 	heartbeat = send_write(a, 0, LEASE_BLOCK, 1, 0x33);
 	expect_answer("the heartbeat", heartbeat, SAM_GOOD, queued[0]->sent_at + turn(1) - sim_now);
 	expect_answer("the last write that was accepted", queued[151], SAM_GOOD, turn(152));
+}
+
+/* The ISID 0 is one of libiscsi, and QEMU would turn TASK SET FULL into an I/O error. */
+CASE(libiscsi_waits_for_any_time)
+{
+	struct request *heartbeat;
+	struct client *a;
+
+	server_start((struct setup){ "limits: {commands: 256}", { "iops: 10" } });
+	a = client_login("a", 0, LUNS);
+	expect_good(send_write(a, 0, LEASE_BLOCK, 1, 0x33));
+	queue_writes(a, 250);
+	sim_run_on(18 * SEC);
+	heartbeat = send_write(a, 0, LEASE_BLOCK, 1, 0x44);
+	expect_good(heartbeat);
+	expect_time("the heartbeat", heartbeat->done_at - heartbeat->sent_at, 0, 2 * SLOT);
+	for (unsigned i = 0; i < 250; i++)
+		expect_good(queued[i]);
 }
 
 CASE(known_heartbeat_passes_commands_of_its_length)

@@ -18,8 +18,9 @@ enum {
 	/*
 	 * Hosts give up a command after 30 s or more. If those that wait need longer than this,
 	 * further ones get TASK SET FULL: a host then keeps them in its own queue, and sends fewer
-	 * at a time. It must not come much sooner, because QEMU pauses a guest at that status
-	 * (lun_share()), and a heartbeat cannot pass the host's own queue.
+	 * at a time. It must not come much sooner, because a heartbeat cannot pass the host's own
+	 * queue. Closing the command window would have the same effect, and also hold up the pings
+	 * of libiscsi, which need a CmdSN.
 	 */
 	WAIT_MS = 15000,
 	/* The same for those that wait already, if the limit was lowered meanwhile. */
@@ -99,6 +100,12 @@ static bool cost_of(const struct task *t, uint64_t cost[RATE_KINDS], struct bloc
 		/* rate.c multiplies it by 10^9. */
 		cost[RATE_BYTES] = bytes < 16ULL << 30 ? bytes : 16ULL << 30;
 	return true;
+}
+
+/* Whether a command may wait for any time, and should not be refused instead. */
+static bool has_no_timeout(const struct pace *p)
+{
+	return nexus_is_libiscsi(&p->set->gate.nexus->nexus);
 }
 
 /* ---- the queue ------------------------------------------------------------------------------ */
@@ -215,7 +222,7 @@ static void pace_start(struct pace *p, bool all)
 		struct block_access access;
 		/* It may have lost its reservation meanwhile: then it ends without any I/O. */
 		bool costs = !all && cost_of(t, now, &access),
-		     overdue = held > OVERDUE_MS * 1000000ull;
+		     overdue = held > OVERDUE_MS * 1000000ull && !has_no_timeout(p);
 		uint64_t ns = costs && !overdue ? pay(p, t->cost) : 0;
 
 		if (ns) {
@@ -316,7 +323,8 @@ static struct cds_list_head *pass(struct pace *p, const struct task *t)
 	p->passed = t;
 	p->pass_debt += PASS_COST;
 	cds_list_for_each_entry_reverse(other, &p->queue, cmd.wait) {
-		const bool is_old = reactor_now() - other->held_ns > PASS_UNTIL_MS * 1000000ull;
+		const bool is_old = reactor_now() - other->held_ns > PASS_UNTIL_MS * 1000000ull &&
+				    !has_no_timeout(p);
 		const bool is_urgent =
 			other == previous || other->cmd.scsi.attr == ATTR_HEAD_OF_QUEUE;
 
@@ -338,7 +346,7 @@ static bool too_many(const struct pace *p, const struct task *t, bool passes)
 
 	if (s->nsets > 1 && s->inuse > session_lun_window(s))
 		return true;
-	return !passes && backlog_ms(p) > WAIT_MS;
+	return !passes && !has_no_timeout(p) && backlog_ms(p) > WAIT_MS;
 }
 
 static void enqueue(struct pace *p, struct task *t, bool passes)
