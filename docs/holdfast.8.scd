@@ -348,7 +348,8 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	A missing path is a problem after 10 s, or 60 s after the host's first login. So is a
 	configured host that is refused (also under a new IQN at its address), that has lost all paths
 	for 60 s without closing them, or has outdated CHAP credentials. *host_disks*: a running host
-	has not returned to a target, or (critical) reaches only standby gateways. *host_key*: for 60 s,
+	has not returned to a target, or (critical) reaches only standby gateways. *host_locked_out* (critical):
+	its reservation key is registered only at other gateways than the owner. *host_key*: for 60 s,
 	only some of its paths are registered under a reservation of type 5 to 8. A path with
 	fewer sessions than the host's *sessions_per_path* is a problem after 60 s.
 

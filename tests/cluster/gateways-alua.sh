@@ -80,7 +80,7 @@ HF_NAP=0.5 hf_wait owner_is shared "$from" || fail "the LUN stays at gateway $to
 io_goes_on a
 # Linux needs 10 s to give the path up.
 io_end a "a reserved LUN's owner cut off" 12000
-grep -h event=seat_offered "$HF_RUN"/target.*.log | grep -q 'a host does not answer here' ||
+grep -h event=seat_offered "$HF_RUN"/target.*.log | grep -q 'a host cannot use it here' ||
 	fail "the LUN has moved for another reason: $(grep -h event=seat_offered "$HF_RUN"/target.*.log)"
 path_mend a "$to"
 gateway_paths a

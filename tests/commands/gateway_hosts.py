@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """LUNs go where their hosts have sessions, and a stopped gateway stays a member."""
-import time
-
 from cluster_fixture import SECTIONS, ClusterTest, Gateway, read
 from command import IQN, ISCSI_PORT, main, soon
 
@@ -195,13 +193,61 @@ class Sessions(ClusterTest):
         self.await_hosts(1, 2)
         self.check_stays_for_a_while()
 
-    def test_io_over_a_standby_path_waits_for_a_stalled_host(self) -> None:
-        stalled = self.owner.login(self.initiators, "a")
+    def test_io_over_a_standby_path_moves_nothing(self) -> None:
+        self.shorten_the_wait_for_stranded_hosts()
+        holder, = self.login("a", self.owner)
+        self.reserve_for(holder)
         visitor, = self.login("b", self.standby)
-        begun = time.monotonic()
-        self.initiators.tell("ready", stalled, 0)
-        soon(lambda: self.initiators.tell("write_at", visitor, 0, 0, 512) == "status 00")
-        self.assertGreater(time.monotonic() - begun, 4.9)
+        self.await_hosts(1, 1)
+        self.stop_answering("a", (self.owner, holder))
+        for _ in range(15):
+            self.assertNotEqual(self.initiators.tell("write_at", visitor, 0, 0, 512), "status 00")
+            self.tick()
+        self.initiators.tell("drop", holder)
+        self.await_hosts(0, 1)
+        self.check_stays_for_a_while()
+
+    def test_a_lun_that_has_had_no_host_follows_a_visitor(self) -> None:
+        self.shorten_the_wait_for_stranded_hosts()
+        self.login("b", self.standby)
+        self.await_hosts(0, 1)
+        self.check_stays_for_a_while(ticks=10)
+        self.pass_time_until(lambda: self.owners() == {"gw2"})
+
+    def test_a_lun_returns_to_a_host_that_its_move_has_locked_out(self) -> None:
+        def locked_out() -> list[tuple[str, str]]:
+            problems = self.standby.request(cmd="problem list")["problems"]
+            return [(p["subject"], p["level"]) for p in problems if p["kind"] == "host_locked_out"]
+        self.standby.stop()
+        self.standby.daemon.command = ("env", "HOLDFAST_PATHS_FAST=1", *self.standby.daemon.command)
+        self.standby.start()
+        self.shorten_the_wait_for_stranded_hosts()
+        a, b = (self.login(host, self.owner, self.standby) for host in "ab")
+        self.reserve_for(*a, b[0])
+        self.await_hosts(2, 2)
+        self.stop_answering("a", (self.owner, a[0]))
+        self.stop_answering("b", (self.owner, b[0]))
+        self.check_stays_for_a_while()
+        for session in a[0], b[0]:
+            self.initiators.tell("drop", session)
+        self.pass_time_until(lambda: self.owners() == {"gw2"})
+        soon(lambda: locked_out() == [(f"{IQN}:b", "critical")])
+        back, = self.login("b", self.owner)
+        self.check_stays_for_a_while("gw2")  # a would lose the LUN
+        self.login("a", self.owner)
+        self.pass_time_until(lambda: self.owners() == {"gw1"})
+        soon(lambda: self.initiators.tell("write_at", back, 0, 0, 512) == "status 00")
+        soon(lambda: any("key is registered only" in reason for _, reason in self.moves(self.standby)))
+        self.assertEqual(locked_out(), [])
+
+    def test_a_lun_returns_to_a_host_that_reaches_only_its_former_owner(self) -> None:
+        self.shorten_the_wait_for_stranded_hosts()
+        self.login("a", self.owner, self.standby)
+        self.await_hosts(1, 1)
+        self.owner.text("cluster", "move", "disk", "gw2")
+        self.login("b", self.owner)
+        self.await_hosts(2, 1)
+        self.pass_time_until(lambda: self.owners() == {"gw1"})
 
     def stop_answering(self, host: str, *sessions: tuple[Gateway, int]) -> None:
         """Returns when the gateways have reported the silence. Their clock stands still meanwhile."""

@@ -62,9 +62,9 @@ writes_on() {
 median() { printf '%s\n' "$@" | sort -n | sed -n "$(($# / 2 + 1))p"; }
 longest() { printf '%s\n' "$@" | sort -n | tail -n 1; }
 
-# A gateway gives a LUN away if its hosts are silent there for seconds, and ask for it elsewhere. A stall can look like that.
+# A gateway gives a LUN away if its hosts are silent there for seconds, and answer elsewhere. A stall can look like that.
 stalls() { echo "$(clock_paused) $(cat "$D/host" "$D/hammer" | grep -c '^stalled')"; }
-host_offers() { cat "$D"/log.* | grep "seat_offered lun=$T/$1 " | grep -c 'no host answers here'; } # LUN
+host_offers() { cat "$D"/log.* | grep "seat_offered lun=$T/$1 " | grep -c 'a host cannot use it here'; } # LUN
 declare -A offers_before
 # From now on no LUN should move.
 moves_watch() {
@@ -316,7 +316,7 @@ unseen() {
 	ok "it is cut off from its hosts: they write again" writes_again
 	report "failover when hosts lose the owner" "$ms" ms 15000
 	for lun in data fought; do ok "another gateway serves $lun" soon anywhere $lun; done
-	ok "the old one has given it away" gw_log 3 "seat_offered lun=$T/data .*no host answers here"
+	ok "the old one has given it away" gw_log 3 "seat_offered lun=$T/data .*a host cannot use it here"
 	moves_watch
 	ok "the new one is known" soon owner_known data
 	kill -CONT "${tunnels[-1]}"

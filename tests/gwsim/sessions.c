@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "target/serve/cluster/protocol/host_reach.h"
-#include "target/serve/cluster/protocol/move_rights.h"
+#include "target/serve/cluster/protocol/lun_demand.h"
 #include "tests/gwsim/sim.h"
 
 enum {
@@ -16,6 +16,7 @@ enum {
 	STRANDED = 25 * SEC, /* a host that has no session at the owner */
 	FOLLOWED = 9 * SEC,  /* from a cut until the next owner serves; Linux itself needs 10 s */
 	PROMPT = 5 * SEC,
+	MOVES_MAX = 2, /* for a host that was locked out from the start, and for one that is cut */
 };
 
 #define NEVER UINT64_MAX
@@ -32,6 +33,7 @@ static struct {
 	uint32_t admitted[HOSTS]; /* bit n: the reservation admits its session at servers[n] */
 	bool reports_random;	  /* each gateway gets other ones in each round */
 	struct host_watch watches[GATEWAYS_MAX][HOSTS];
+	uint64_t locked_out_at[GATEWAYS_MAX];
 } net;
 
 void reports_reset(void)
@@ -66,29 +68,51 @@ static struct host_answers sessions_seen_by(const struct server *s, unsigned hos
 	return seen;
 }
 
+static uint32_t former_owners(const struct server *s)
+{
+	uint32_t owners = 0;
+
+	for (unsigned n = 0; n < nservers && bug != BUG_FORMER_OWNER_FORGOTTEN; n++)
+		if (group_was_owned_by(&s->rules, &s->shares[0].member, servers[n].name))
+			owners |= 1U << n;
+	return owners;
+}
+
 void hosts_count(struct server *s)
 {
-	const uint32_t self = 1U << s->n;
-	struct move_rights sum = { 0 };
+	struct group_demand group = { 0 };
+	struct lun_demand demand = {
+		.group = &group,
+		.self = 1U << s->n,
+		.former_owners = former_owners(s),
+		.reserved = net.reserved && bug != BUG_RESERVATION_IGNORED,
+		.locked_out_at = net.locked_out_at[s->n] ?: s->rules.clock + LOCKED_OUT_MS,
+	};
 
-	s->hosts = (struct host_counts){ 0 };
 	for (unsigned i = 0; i < nservers; i++)
-		s->hosts.at[i].id = servers[i].self.id;
+		group.all.at[i].id = servers[i].self.id;
+	group.writers = group.visitors = group.all;
 	for (unsigned h = 0; h < HOSTS && bug != BUG_HOSTS_IGNORED; h++) {
 		const struct host_answers seen = sessions_seen_by(s, h);
-		const uint32_t reach = host_reach(&seen, self),
-			       admitted = net.admitted[h] & seen.open;
-		const struct host_rights rights = { net.admitted[h], admitted, admitted };
-		const uint64_t stranded_at = host_watch_step(&net.watches[s->n][h], &seen, self,
-							     NOP_INTERVAL_S, s->rules.clock);
+		const uint32_t admitted = net.admitted[h] & seen.open;
+		struct host_watch *watch = &net.watches[s->n][h];
+		struct lun_host host = { .name = h,
+					 .reach = host_reach(&seen, demand.self),
+					 .rights = { net.admitted[h], admitted, admitted } };
 
-		host_counts_add(&s->hosts, s->self.id, reach);
-		if (stranded_at)
-			host_counts_strand(&s->hosts, reach, stranded_at);
-		if (net.reserved && bug != BUG_RESERVATION_IGNORED)
-			move_rights_add(&sum, &rights, reach, self);
+		host.stranded_at =
+			host_watch_step(watch, &seen, demand.self, NOP_INTERVAL_S, s->rules.clock);
+		host.is_visitor = watch->state == HOST_VISITOR;
+		group.has_absent_host |= watch->state == HOST_ABSENT;
+		if (seen.open)
+			lun_demand_add(&demand, &host, s->self.id);
 	}
-	s->permitted = move_rights_permit(&sum);
+	s->hosts = group_demand_counts(&group);
+	s->permitted = move_rights_permit(&demand.rights);
+	if (!demand.has_locked_out_host || s->shares[0].is != SEAT_MINE)
+		net.locked_out_at[s->n] = 0;
+	else if (bug != BUG_LOCKED_OUT_IGNORED)
+		net.locked_out_at[s->n] = demand.locked_out_at;
 }
 
 /* ---- the network ----------------------------------------------------------------------------- */
@@ -193,7 +217,7 @@ static void rights_world(void)
 		for (const struct server *s = servers; s < servers + nservers; s++)
 			if (rnd_chance(s == from ? 400 : 70))
 				path_cut(h, s);
-	run_for(CLOSED + STRANDED, LUNS, "after hosts had lost paths");
+	run_for(CLOSED + STRANDED, MOVES_MAX * LUNS, "after hosts had lost paths");
 	to = server_of(0);
 	for (unsigned h = 0; h < HOSTS; h++)
 		if (can_write(h, from) && !can_write(h, to))
@@ -251,11 +275,123 @@ static void visitor_world(void)
 	run_for(2 * STRANDED, 0, "because a visitor had left");
 }
 
+/* No host is at the owner, and none has been. */
+static void unreached_world(void)
+{
+	const struct server *visited = other_than(server_of(0));
+
+	net.admitted[0] = UINT32_MAX;
+	path_login(0, visited, now);
+	run_for(STRANDED - SEC, 0, "before a host had had time to log in everywhere");
+	run_for(2 * PROMPT, LUNS, "for their only host");
+	if (server_of(0) != visited)
+		broken("the LUNs have stayed where no host reaches them");
+}
+
+/* An idle host keeps losing whichever gateway is the owner. Then the owner loses all its links. */
+static void flapping_world(void)
+{
+	const struct server *from;
+
+	login_everywhere(HOSTS);
+	for (uint64_t flaps = rnd_between(2, 6); flaps; flaps--) {
+		from = server_of(0);
+		path_cut(0, from);
+		run_for(FOLLOWED + PROMPT, LUNS, "for one loss of a path");
+		path_login(0, from, now);
+		run_for(PROMPT, 0, "after a path had returned");
+	}
+	from = server_of(0);
+	for (unsigned h = rnd_chance(500); h < HOSTS; h++)
+		path_cut(h, from);
+	run_for(FOLLOWED, LUNS, "after hosts had lost their owner");
+	if (!server_of(0) || server_of(0) == from)
+		broken("a back-off has kept working hosts from their LUNs");
+}
+
+/* Sets of gateways, by host. */
+struct cabling {
+	uint32_t cables[HOSTS], writes[HOSTS];
+};
+
+static void set_path(const struct cabling *c, unsigned host, const struct server *s, bool works)
+{
+	if (!(c->cables[host] >> s->n & 1) || works == path_works(host, s))
+		return;
+	if (works)
+		path_login(host, s, now);
+	else
+		path_cut(host, s);
+}
+
+/* Each host is a member with all its keys, has a key only at the owner, or is a visitor. */
+static struct cabling connect_random_hosts(const struct server *owner)
+{
+	const uint32_t all = (1U << nservers) - 1, own = 1U << owner->n;
+	struct cabling c;
+
+	for (unsigned h = 0; h < HOSTS; h++) {
+		const bool visits = h && rnd_chance(300);
+
+		c.cables[h] = rnd_chance(800) ? all : own | (uint32_t)rnd_below(all);
+		net.admitted[h] = rnd_chance(400) ? own : UINT32_MAX;
+		if (visits) {
+			c.cables[h] = rnd_chance(500) ? 1U << other_than(owner)->n : all;
+			net.admitted[h] = 0;
+		}
+		c.writes[h] = c.cables[h] & (net.reserved ? net.admitted[h] : all);
+		for (unsigned n = 0; n < nservers; n++)
+			set_path(&c, h, &servers[n], true);
+	}
+	return c;
+}
+
+/* A cable flaps, a host stalls, or a gateway loses its links. Faults may overlap. */
+static void run_random_fault(const struct cabling *c)
+{
+	const unsigned host = rnd_chance(500) ? HOSTS : (unsigned)rnd_below(HOSTS);
+	const struct server *at = rnd_chance(250) ? NULL : &servers[rnd_below(nservers)];
+
+	at = at && rnd_chance(600) ? server_of(0) : at;
+	for (unsigned works = 0; works < 1U + rnd_chance(800); works++) {
+		for (unsigned h = 0; h < HOSTS; h++)
+			for (const struct server *s = servers; s < servers + nservers; s++)
+				if ((host == HOSTS || h == host) && (!at || s == at))
+					set_path(c, h, s, works);
+		run_until(now + rnd_between(2 * SEC, rnd_chance(500) ? 15 * SEC : 50 * SEC));
+	}
+}
+
+static void recovery_world(void)
+{
+	const struct server *from = server_of(0), *to;
+	const struct cabling c = connect_random_hosts(from);
+	bool has_new_writer = false;
+
+	run_for(STRANDED + PROMPT, 0, "without a fault");
+	for (uint64_t faults = rnd_between(1, 4); faults; faults--)
+		run_random_fault(&c);
+	for (unsigned h = 0; h < HOSTS; h++)
+		for (unsigned n = 0; n < nservers; n++)
+			set_path(&c, h, &servers[n], true);
+	run_until(now + 2 * STRANDED);
+	to = server_of(0);
+	if (!to)
+		broken("the LUNs have no owner after the faults");
+	/* No move takes a LUN from a host that can write, even if that is only a visitor. */
+	for (unsigned h = 0; to && h < HOSTS; h++)
+		has_new_writer |= can_write(h, to) && !(c.writes[h] >> from->n & 1);
+	for (unsigned h = 0; to && h < HOSTS && !has_new_writer; h++)
+		if (c.writes[h] >> from->n & 1 && !can_write(h, to))
+			broken("host %u could write before the faults, and cannot after them", h);
+}
+
 void sessions_world(void)
 {
-	static void (*const of_group[])(void) = { cut_world,	rights_world,	rights_world,
-						  outage_world, shutdown_world, stall_world,
-						  visitor_world };
+	static void (*const of_group[])(void) = { cut_world,	  rights_world,	   rights_world,
+						  outage_world,	  shutdown_world,  stall_world,
+						  visitor_world,  unreached_world, flapping_world,
+						  recovery_world, recovery_world,  recovery_world };
 	const bool faults = rnd_chance(300);
 
 	group_world_begin(faults);

@@ -70,8 +70,12 @@ static void test_absent_host_is_known_for_an_hour(void)
 	host_watch_absent(&early, 1000);
 	late = early;
 	CU_ASSERT_EQUAL(step(&early, B, 0, HOUR_MS - 1), HOUR_MS - 1 + 25000);
-	CU_ASSERT_EQUAL(step(&late, B, 0, HOUR_MS), 0);
-	CU_ASSERT_EQUAL(step(&late, B, 0, 2ULL * HOUR_MS), 0);
+	CU_ASSERT_EQUAL(early.state, HOST_ELSEWHERE);
+	CU_ASSERT_EQUAL(step(&late, B, 0, HOUR_MS), HOUR_MS + 25000);
+	CU_ASSERT_EQUAL(step(&late, B, 0, 2ULL * HOUR_MS), HOUR_MS + 25000);
+	CU_ASSERT_EQUAL(late.state, HOST_VISITOR);
+	host_watch_absent(&late, 2ULL * HOUR_MS);
+	CU_ASSERT_EQUAL(late.state, HOST_UNKNOWN);
 }
 
 /* Beside a host that has lost A, and can write at the other gateways. */
@@ -91,8 +95,9 @@ static void test_no_move_locks_a_writer_out(void)
 	CU_ASSERT_EQUAL(permitted_with((struct host_rights){ true, A | B, A | B }, ALL), B);
 	CU_ASSERT_EQUAL(permitted_with((struct host_rights){ true, ALL, C }, ALL), C);
 	CU_ASSERT_EQUAL(permitted_with((struct host_rights){ true, A, A }, ALL), 0);
-	/* Hosts that cannot write here lose nothing. */
-	CU_ASSERT_EQUAL(permitted_with((struct host_rights){ true, A, A }, B | C), B | C);
+	/* A host that is silent here may go on, until its session is closed. */
+	CU_ASSERT_EQUAL(permitted_with((struct host_rights){ true, A, A }, B | C), 0);
+	CU_ASSERT_EQUAL(permitted_with((struct host_rights){ true }, B | C), B | C);
 	CU_ASSERT_EQUAL(permitted_with((struct host_rights){ false }, ALL), B | C);
 }
 

@@ -472,6 +472,12 @@ const struct problem_row problem_rows[PROBLEM_KINDS] = {
 	  "Unfence the host again, or restart its cluster service. On Linux, multipathd needs a "
 	  "reservation_key.",
 	  .shared = true },
+	[PROBLEM_HOST_LOCKED_OUT] = { "host_locked_out", PART_HOSTS,
+	  "Host %s has its reservation key only at other gateways",
+	  "The gateway that owns the disk refuses the host's writes.",
+	  "The disk moves by itself when the host reaches such a gateway, unless another host "
+	  "would lose it. Repair the host's paths, or register its key on all of them.",
+	  { { "list the paths", "holdfast host paths %s" }, CMD_MOVE } },
 	[PROBLEM_DUPLICATE_INITIATOR] = { "duplicate_initiator", PART_DUPLICATES,
 	  "Two hosts use the initiator name of %s",
 	  "Each login ends the session of the other host.",

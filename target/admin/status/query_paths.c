@@ -8,6 +8,7 @@
 #include "target/runtime/base/json.h"
 #include "target/admin/health/problem_list.h"
 #include "target/runtime/log/log.h"
+#include "target/serve/cluster/protocol/lun_demand.h"
 #include "target/serve/manage/daemon_state.h"
 #include "target/serve/observe/paths.h"
 #include "target/admin/status/host_admission.h"
@@ -200,6 +201,21 @@ static void raise_unregistered(const struct host_survey *s)
 		      s->initiator, lun_names(f, luns), place(s, &f->path, where));
 }
 
+static void raise_locked_out(const struct host_survey *s)
+{
+	const struct disk_fault *f = &s->disks.locked_out;
+	struct problem problem = host_problem(s, PROBLEM_HOST_LOCKED_OUT);
+	char luns[PHRASE_MAX];
+
+	problem.critical = true;
+	problem.degree = MIN(f->luns, DEGREE_MAX);
+	problem.grace_s = MIN(s->boot_us / 1000000, LOCKED_OUT_MS / 1000);
+	problem_raise(problems_of(s), &problem,
+		      "%s cannot write to LUN %s. Its reservation key is registered only at other "
+		      "gateways.",
+		      s->initiator, lun_names(f, luns));
+}
+
 static void raise_lost(const struct host_survey *s, const struct host_verdict *h)
 {
 	struct problem problem = host_problem(s, PROBLEM_HOST_LOST);
@@ -256,7 +272,9 @@ static void check_host(const struct host_survey *s, const struct host_verdict *h
 {
 	if (h->refusal)
 		raise_refused(s, h->refusal);
-	if (s->disks.unregistered.luns)
+	if (s->disks.locked_out.luns)
+		raise_locked_out(s);
+	else if (s->disks.unregistered.luns)
 		raise_unregistered(s);
 	if (h->state == HOST_LOST)
 		raise_lost(s, h);

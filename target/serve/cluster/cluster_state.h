@@ -68,6 +68,7 @@ struct share {
 	char preferred[GATEWAY_NAME_MAX + 1]; /* in the first member: group_preferred(), or "" */
 	struct host_counts hosts;	      /* lun_hosts.h */
 	uint32_t permitted; /* lun_hosts.h; bit i: its reservations allow a move to hosts.at[i] */
+	uint64_t locked_out_at; /* as in struct lun_demand; 0: no host is locked out */
 	struct share_reservation reservation;
 	struct vote vote;
 	struct { /* the last question of another gateway about it */
@@ -158,7 +159,7 @@ int seats_run(void);
 
 /* shared_lu.c. Finds or adds the record, without a reference. NULL: no memory. With the lock. */
 struct share *share_find(const uint8_t names[16], const char *lun);
-/* share_offer() with the lock. */
+/* Hands the LUN to the gateway with this id, if that one can take it. With the lock. */
 void seat_offer(struct share *s, uint64_t gateway, enum offer why);
 /* How many seats this gateway has. With the lock. */
 unsigned seats_count(void);

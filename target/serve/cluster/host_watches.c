@@ -80,3 +80,14 @@ void host_watches_sweep(uint64_t now)
 		free(e);
 	}
 }
+
+bool host_watches_has_absent(const char *target)
+{
+	const size_t len = strlen(target);
+
+	for (const struct known_host *e = entries; e; e = e->next)
+		if (e->watch.state == HOST_ABSENT && !strncmp(e->key, target, len) &&
+		    e->key[len] == ' ')
+			return true;
+	return false;
+}

@@ -12,5 +12,7 @@ struct host_watch *host_watches_get(const char *target, const char *initiator);
  * watches that are no longer needed, and those of absent hosts beyond a limit.
  */
 void host_watches_sweep(uint64_t now);
+/* After a sweep: whether a host that was here answers nowhere, and may return. */
+bool host_watches_has_absent(const char *target);
 
 #endif

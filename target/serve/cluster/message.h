@@ -80,15 +80,12 @@ void share_reply_keep(struct share *s, const struct cached_reply *a);
 
 enum offer {
 	OFFER_NONE,
-	OFFER_HOSTS,	 /* hosts reach only that gateway */
-	OFFER_ALL_HOSTS, /* all hosts reach that gateway, and only some this one */
+	OFFER_ALL_HOSTS, /* that gateway can serve all hosts, and this one cannot */
 	OFFER_DISK,	 /* that gateway reaches the disk, and this one does not */
-	/* Only for the history, not for share_offer(): */
+	/* Only for the history, not for seat_offer(): */
 	OFFER_GROUP,	      /* the LUN joins the rest of its group */
 	OFFER_UNOPENED,	      /* share_pass() */
 	OFFER_UNOPENED_AGAIN, /* the same within the back-off, as when no gateway can open it */
 };
-/* Hands the LUN to the gateway with this id, if this one owns it and that one can take it. */
-void share_offer(struct share *s, uint64_t gateway, enum offer why);
 
 #endif

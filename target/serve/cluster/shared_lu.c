@@ -279,6 +279,7 @@ void share_opened(struct share *s, bool open)
 	pthread_mutex_lock(&cluster_state.lock);
 	s->open = open;
 	s->failed = !open;
+	__atomic_store_n(&cluster_state.hosts_outdated, true, __ATOMIC_RELEASE);
 	pthread_mutex_unlock(&cluster_state.lock);
 }
 
@@ -323,8 +324,7 @@ bool share_unreached(struct share *s, uint64_t epoch)
 void seat_offer(struct share *s, uint64_t gateway, enum offer why)
 {
 	static const char *const text[] = {
-		[OFFER_HOSTS] = "hosts use it over that gateway, and no host answers here",
-		[OFFER_ALL_HOSTS] = "a host does not answer here, but at that gateway",
+		[OFFER_ALL_HOSTS] = "a host cannot use it here, but at that gateway",
 		[OFFER_DISK] = "its disk answers that gateway, and not this one",
 	};
 
@@ -339,18 +339,11 @@ void seat_offer(struct share *s, uint64_t gateway, enum offer why)
 		if (why == OFFER_DISK) {
 			s->unreached = s->seat.epoch;
 			s->unreached_at = cluster_now();
+			group_avoid(&cluster_state.rules, &s->member);
 		}
 		memcpy(s->offer, g->name, sizeof(s->offer));
-		group_avoid(&cluster_state.rules, &s->member);
 		heartbeat_hurry();
 	}
-}
-
-void share_offer(struct share *s, uint64_t gateway, enum offer why)
-{
-	pthread_mutex_lock(&cluster_state.lock);
-	seat_offer(s, gateway, why);
-	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 bool share_reply_find(struct share *s, uint64_t from, uint64_t lowest, uint64_t number,
@@ -386,6 +379,14 @@ void share_size(struct share *s, uint64_t size)
 	pthread_mutex_unlock(&cluster_state.lock);
 }
 
+/* Windows registers the same keys again every 3 s. Both may be NULL. */
+static bool may_admit_others(const struct pr_state *was, const struct pr_state *is)
+{
+	if (!was || !is)
+		return was != is;
+	return was->type != is->type || was->holder != is->holder || was->nregs != is->nregs;
+}
+
 void share_reserved(struct share *s, const struct lu_value *v)
 {
 	const bool reserved = v->pr->type != PR_NONE;
@@ -401,7 +402,7 @@ void share_reserved(struct share *s, const struct lu_value *v)
 		.bound_here = v->not_ready || v->reserved6 || (reserved && !copy),
 	};
 	s->permitted = 0;
-	if (s->hosts.stranded_at)
+	if (s->hosts.stranded_at || may_admit_others(old, copy))
 		__atomic_store_n(&cluster_state.hosts_outdated, true, __ATOMIC_RELEASE);
 	pthread_mutex_unlock(&cluster_state.lock);
 	free(old);

@@ -42,8 +42,6 @@ struct lun_gate_ops {
 	void (*abort)(struct lun_gate *g, bool tell);
 	/* An aborted write hangs in the disk: the command is over for its initiator. */
 	void (*leave)(struct lu_cmd *c);
-	/* Whether its host lives. If that is not known, it is asked. */
-	bool (*alive)(struct lun_gate *g);
 	/* Before a copy writes: whether the host's device is outdated. May be NULL. */
 	bool (*is_outdated)(struct lun_gate *g);
 };
@@ -248,5 +246,11 @@ void lu_cmd_leave(struct lu_cmd *c, uint32_t bytes);
 /* It was aborted when home had begun its change: drains wait until that is decided. */
 void lu_cmd_deciding(struct lu_cmd *c);
 void lu_cmd_decided(struct lu_cmd *c);
+
+/*
+ * For the filter of a move: the LU's drive has ended its part of io, which may be a command's unit.
+ * The wait for the copy does not count against that drive's window.
+ */
+void lu_cmd_drive_ended(struct io_req *io, int result);
 
 #endif

@@ -18,7 +18,7 @@ static bool backs_off(const struct rules *r, const struct backoff *b)
 static void back_off(const struct rules *r, struct backoff *b)
 {
 	if (r->clock > b->until + BACKOFF_RESET_MS || MUTATION(MUT_GROUP_FIXED_BACKOFF))
-		b->count = 0;
+		*b = (struct backoff){ 0 };
 	b->until = r->clock + ((uint64_t)GROUP_BACKOFF_MS << 2 * b->count);
 	b->count += b->count < BACKOFF_COUNT_MAX;
 }
@@ -39,6 +39,30 @@ static bool has_owner(const struct rules *r, const struct seat *s)
 	return s->gateway[0] && rules_live(r, s->gateway, s->id);
 }
 
+static void note_owner(const struct rules *r, struct group_member *m)
+{
+	struct former_owner *entry = m->owners;
+
+	for (struct former_owner *o = m->owners; o < m->owners + GATEWAYS_MAX; o++) {
+		if (!strcmp(o->name, m->seat->gateway)) {
+			entry = o;
+			break;
+		}
+		if (o->until < entry->until)
+			entry = o;
+	}
+	memcpy(entry->name, m->seat->gateway, sizeof(entry->name));
+	entry->until = r->clock + FORMER_OWNER_MS;
+}
+
+bool group_was_owned_by(const struct rules *r, const struct group_member *m, const char *gateway)
+{
+	for (const struct former_owner *o = m->owners; o < m->owners + GATEWAYS_MAX; o++)
+		if (!strcmp(o->name, gateway))
+			return r->clock < o->until;
+	return false;
+}
+
 void group_observe(const struct rules *r, struct group_member *first)
 {
 	const uint64_t since = first->split_since ? first->split_since : r->clock;
@@ -48,6 +72,8 @@ void group_observe(const struct rules *r, struct group_member *first)
 	for (struct group_member *m = first; m; m = m->next) {
 		const bool owned = has_owner(r, m->seat);
 
+		if (owned)
+			note_owner(r, m);
 		if (!owned || m->seat->to[0])
 			m->steady_since = 0;
 		else if (!m->steady_since || m->epoch != m->seat->epoch)
@@ -133,6 +159,15 @@ bool group_hands_over(const struct rules *r, const struct group_member *first,
 	return true;
 }
 
+/* Only hosts that keep losing their paths wait, and only to spare the others a pause. */
+static bool defers_move(const struct rules *r, const struct group_member *first)
+{
+	const struct host_counts *c = first->hosts;
+
+	return backs_off(r, &first->handover) && c->here && !c->urgent &&
+	       !(c->stranded_names & ~first->handover.hosts);
+}
+
 const struct gateway *group_move_for_hosts(const struct rules *r, struct group_member *first)
 {
 	const struct ranking by = { .names = first->names };
@@ -140,7 +175,7 @@ const struct gateway *group_move_for_hosts(const struct rules *r, struct group_m
 	unsigned most = 0;
 
 	if (first->seat->id != r->id || !group_is_settled(r, first) || !is_steady(r, first) ||
-	    !hosts_need_move(first->hosts, r->clock) || backs_off(r, &first->handover))
+	    !hosts_need_move(first->hosts, r->clock) || defers_move(r, first))
 		return NULL;
 	for (unsigned i = 0; i < r->n; i++) {
 		const struct gateway *g = &r->peers[i].g;
@@ -152,7 +187,9 @@ const struct gateway *group_move_for_hosts(const struct rules *r, struct group_m
 			most = helped;
 		}
 	}
-	if (best)
-		back_off(r, &first->handover);
+	if (!best)
+		return NULL;
+	back_off(r, &first->handover);
+	first->handover.hosts |= first->hosts->stranded_names;
 	return best;
 }

@@ -9,7 +9,8 @@
  *
  * Two back-offs keep LUNs from moving to and fro. A gateway that could not serve a member announces
  * that it avoids it, and is not preferred meanwhile, so the others follow that member. And an owner
- * hands the same LUN over ever more rarely, in case the gateways disagree about the groups.
+ * hands the same LUN over ever more rarely, in case the gateways disagree about the groups, or the
+ * same host keeps losing its path while others still reach the owner.
  */
 #ifndef TARGET_CLUSTER_PROTOCOL_GROUP_RULES_H
 #define TARGET_CLUSTER_PROTOCOL_GROUP_RULES_H
@@ -21,11 +22,18 @@ enum {
 	GROUP_STEADY_MS = 3000,
 	/* The first back-off. Each further one is four times as long, up to about four hours. */
 	GROUP_BACKOFF_MS = 60000,
+	FORMER_OWNER_MS = 3600000, /* so long a former owner is remembered */
 };
 
 struct backoff {
 	uint64_t until;
 	unsigned count;
+	uint64_t hosts; /* the host_counts.stranded_names of the moves that have caused it */
+};
+
+struct former_owner {
+	char name[GATEWAY_NAME_MAX + 1];
+	uint64_t until;
 };
 
 /* A gateway's record of a LUN. Zeroed at first; the caller maintains the first five fields. */
@@ -39,10 +47,13 @@ struct group_member {
 	uint64_t steady_since; /* served in that epoch, with no move pending; 0: it is not */
 	uint64_t split_since;  /* in the first member; 0: the group is not split */
 	struct backoff avoid, handover;
+	struct former_owner owners[GATEWAYS_MAX];
 };
 
 /* Call this after each read of the table. `first`, here and below: the first member of a group. */
 void group_observe(const struct rules *r, struct group_member *first);
+/* Whether that gateway has owned m lately. */
+bool group_was_owned_by(const struct rules *r, const struct group_member *m, const char *gateway);
 /* Whether one gateway has all members, and is going to keep them. Needs no `unfit`. */
 bool group_is_settled(const struct rules *r, const struct group_member *first);
 /*
@@ -58,12 +69,12 @@ bool group_hands_over(const struct rules *r, const struct group_member *first,
 		      struct group_member *m, const char *preferred);
 /*
  * Where this gateway moves its group, or single LUN, now because a host is stranded
- * (host_reach.h): to the gateway with the most hosts_helped(). Notes that it does. NULL: it stays.
+ * (lun_demand.h): to the gateway with the most hosts_helped(). Notes that it does. NULL: it stays.
  * The caller adds to `unfit` the gateways that a member's reservation rules out (move_rights.h).
  */
 const struct gateway *group_move_for_hosts(const struct rules *r, struct group_member *first);
 
-/* This gateway gives m away, because it cannot serve it or its hosts. */
+/* This gateway gives m away, because it cannot serve it. */
 void group_avoid(const struct rules *r, struct group_member *m);
 bool group_avoids(const struct rules *r, const struct group_member *m);
 

@@ -4,7 +4,7 @@
  *
  * The counts order the candidates for a LUN that moves anyway, or delay a planned move. If those of
  * two gateways differ, a failover waits at most RANK_MS for each candidate, and compare-and-swap
- * decides. They start a move only for a stranded host (host_reach.h, group_move_for_hosts()).
+ * decides. They start a move only for a stranded host (lun_demand.h, group_move_for_hosts()).
  */
 #ifndef TARGET_CLUSTER_PROTOCOL_HOST_COUNTS_H
 #define TARGET_CLUSTER_PROTOCOL_HOST_COUNTS_H
@@ -19,16 +19,18 @@ struct host_counts {
 		unsigned common;   /* those that also reach this gateway */
 		unsigned stranded; /* those that are stranded, or will be */
 	} at[GATEWAYS_MAX];
-	uint32_t unknown;     /* bit i: at[i] does not report its sessions */
-	unsigned here;	      /* hosts that reach this gateway */
-	unsigned stranded;    /* hosts that are stranded, or will be */
-	uint64_t stranded_at; /* from when the first host is stranded; 0: none will be */
+	uint32_t unknown;	 /* bit i: at[i] does not report its sessions */
+	unsigned here;		 /* hosts that reach this gateway */
+	unsigned stranded;	 /* hosts that are stranded, or will be */
+	uint64_t stranded_at;	 /* from when the first host is stranded; 0: none will be */
+	uint64_t stranded_names; /* a bit for each of those hosts, by the hash of its name */
+	bool urgent;		 /* lun_demand.h */
 };
 
 /* Adds a host that reaches at[i] if bit i of `sessions` is set. self: this gateway. */
 void host_counts_add(struct host_counts *c, uint64_t self, uint32_t sessions);
 /* Notes that such a host is stranded from the time `at` of the table clock on. */
-void host_counts_strand(struct host_counts *c, uint32_t sessions, uint64_t at);
+void host_counts_strand(struct host_counts *c, uint32_t sessions, uint64_t at, uint32_t name);
 
 /*
  * c may be NULL below. The hosts that reach a gateway. 0 for all while one is unknown: an older
@@ -42,7 +44,8 @@ unsigned hosts_risk(const struct host_counts *c, uint64_t id);
 
 /*
  * How many stranded hosts a move to a gateway would help. While a host is here, the result is 0
- * unless all hosts that are here or stranded are known to reach that gateway.
+ * unless all hosts that are here are known to reach that gateway. So must all stranded hosts, unless
+ * the move is urgent.
  */
 unsigned hosts_helped(const struct host_counts *c, uint64_t id);
 /* Whether a host is stranded. now: the table clock. */

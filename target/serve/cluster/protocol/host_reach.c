@@ -45,7 +45,9 @@ static void forget_if_due(struct host_watch *w, uint64_t now)
 void host_watch_absent(struct host_watch *w, uint64_t now)
 {
 	forget_if_due(w, now);
-	if (w->state == HOST_HERE || w->state == HOST_ELSEWHERE)
+	if (w->state == HOST_VISITOR)
+		*w = (struct host_watch){ HOST_UNKNOWN };
+	else if (w->state == HOST_HERE || w->state == HOST_ELSEWHERE)
 		*w = (struct host_watch){ HOST_ABSENT, now + ABSENT_MS };
 }
 
@@ -53,6 +55,7 @@ uint64_t host_watch_step(struct host_watch *w, const struct host_answers *s, uin
 			 unsigned nop_interval, uint64_t now)
 {
 	const bool fell_silent = w->state == HOST_HERE && s->silent & self;
+	const uint64_t logged_in = now + LOGINS_APART_MS + nop_interval * UINT64_C(1000);
 
 	if (s->open == s->silent) {
 		host_watch_absent(w, now);
@@ -70,7 +73,8 @@ uint64_t host_watch_step(struct host_watch *w, const struct host_answers *s, uin
 	if (fell_silent)
 		*w = (struct host_watch){ HOST_ELSEWHERE, now + s->lag_ms };
 	else if (w->state == HOST_HERE || w->state == HOST_ABSENT)
-		*w = (struct host_watch){ HOST_ELSEWHERE,
-					  now + LOGINS_APART_MS + nop_interval * UINT64_C(1000) };
-	return w->state == HOST_ELSEWHERE ? w->until : 0;
+		*w = (struct host_watch){ HOST_ELSEWHERE, logged_in };
+	else if (w->state == HOST_UNKNOWN)
+		*w = (struct host_watch){ HOST_VISITOR, logged_in };
+	return w->until;
 }

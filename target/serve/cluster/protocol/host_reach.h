@@ -5,7 +5,8 @@
  *
  * Gateways ping their idle sessions. A session is *silent* from a second after an unanswered ping
  * until it sends something. A host is *stranded* if it was here, and has since answered only at
- * other gateways for longer than a crash, a boot or the end of a network outage explains.
+ * other gateways for longer than a crash, a boot or the end of a network outage explains. A
+ * *visitor* answers only at other gateways, too, but has not been here (lun_demand.h).
  */
 #ifndef TARGET_CLUSTER_PROTOCOL_HOST_REACH_H
 #define TARGET_CLUSTER_PROTOCOL_HOST_REACH_H
@@ -33,7 +34,8 @@ uint32_t host_reach(const struct host_answers *s, uint32_t self);
 /* What this gateway remembers of a host. Zeroed at first. */
 struct host_watch {
 	enum {
-		HOST_UNKNOWN,	/* it has not been here, so it cannot be stranded */
+		HOST_UNKNOWN,	/* it has not been here, and answers nowhere */
+		HOST_VISITOR,	/* it has not been here, and has had its time to come at `until` */
 		HOST_HERE,	/* it reaches this gateway */
 		HOST_ELSEWHERE, /* it reaches only others, and is stranded from `until` on */
 		HOST_ABSENT,	/* it answers nowhere, and is unknown from `until` on */
@@ -41,7 +43,7 @@ struct host_watch {
 	uint64_t until;
 };
 
-/* Call this after each change of s. Returns from when the host is stranded; 0: it will not be. */
+/* Call this after each change of s. Returns `until` of a host that is elsewhere or a visitor, or 0. */
 uint64_t host_watch_step(struct host_watch *w, const struct host_answers *s, uint32_t self,
 			 unsigned nop_interval, uint64_t now);
 /* The host has no session, or this gateway has missed what its sessions did. */

@@ -13,9 +13,10 @@ void move_rights_add(struct move_rights *m, const struct host_rights *host, uint
 	if (!(reach & self)) {
 		m->has_writers |= host->any;
 		m->writable |= writable;
-	} else if (host->some & self) {
-		m->locks_out |= ~writable;
 	}
+	/* Also a silent host: until its sessions here are closed, it may simply go on. */
+	if (host->some & self)
+		m->locks_out |= ~writable;
 }
 
 uint32_t move_rights_permit(const struct move_rights *m)

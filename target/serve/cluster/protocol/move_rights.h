@@ -4,7 +4,7 @@
  * of gateways are bit masks, and `self` is the owner's bit.
  *
  * A reservation admits sessions, not hosts. The rule is that no host that can write at the owner
- * is unable to after the move.
+ * is unable to after the move. That includes a host whose sessions at the owner are silent.
  */
 #ifndef TARGET_CLUSTER_PROTOCOL_MOVE_RIGHTS_H
 #define TARGET_CLUSTER_PROTOCOL_MOVE_RIGHTS_H

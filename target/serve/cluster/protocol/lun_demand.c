@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/serve/cluster/protocol/lun_demand.h"
+
+static bool is_locked_out(const struct lun_demand *d, const struct lun_host *host)
+{
+	return d->reserved && host->reach & d->self && !(host->rights.some & d->self) &&
+	       host->rights.all & host->reach;
+}
+
+static void count(struct host_counts *c, const struct lun_host *host, uint64_t self_id)
+{
+	host_counts_add(c, self_id, host->reach);
+	if (host->stranded_at)
+		host_counts_strand(c, host->reach, host->stranded_at, host->name);
+}
+
+void lun_demand_add(struct lun_demand *d, const struct lun_host *host, uint64_t self_id)
+{
+	struct group_demand *g = d->group;
+	const bool writes = !d->reserved || host->rights.any;
+	struct lun_host h = *host;
+	bool urgent = false;
+
+	d->has_host_here |= (h.reach & d->self) != 0;
+	if (is_locked_out(d, host)) {
+		d->has_locked_out_host = urgent = true;
+		h.reach &= ~d->self;
+		h.stranded_at = d->locked_out_at;
+	} else if (h.is_visitor && h.reach & d->former_owners) {
+		urgent = !d->reserved || h.rights.all & h.reach & d->former_owners;
+	} else if (h.is_visitor) {
+		count(&g->visitors, &h, self_id);
+		h.stranded_at = 0;
+	}
+	if (d->reserved)
+		move_rights_add(&d->rights, &h.rights, h.reach, d->self);
+	count(&g->all, &h, self_id);
+	if (writes)
+		count(&g->writers, &h, self_id);
+	g->writers.urgent |= urgent;
+}
+
+struct host_counts group_demand_counts(const struct group_demand *g)
+{
+	if (g->writers.urgent)
+		return g->writers;
+	if (g->visitors.stranded && !g->all.here && !g->all.stranded && !g->has_absent_host)
+		return g->visitors;
+	return g->all;
+}
