@@ -30,6 +30,7 @@ static const struct model one_disk = { .disks = 1, .latency_ns = 5 * MS, .mb_per
 static const struct model twelve_disks = { .disks = 12, .latency_ns = 6 * MS, .mb_per_s = 16 };
 static const struct model distant = { .disks = 128, .latency_ns = 150 * MS };
 static const struct model cached = { .disks = 1, .latency_ns = 5 * MS, .hit_percent = 80 };
+static const struct model stripes = { .disks = 24, .latency_ns = 6 * MS, .striped = true };
 static const struct model ssd = { .disks = 8, .latency_ns = 100 * US };
 
 struct command {
@@ -341,6 +342,9 @@ static void test_quiet_host_is_on_time(void)
 {
 	expect_within("one disk", quiet_host_seconds(one_disk, 64, 4 * KIB), 0, 0.6);
 	expect_within("twelve disks", quiet_host_seconds(twelve_disks, 16, MIB), 0, 0.1);
+	/* Without a window, these take 2 s and 0.5 s. */
+	expect_within("cache hits", quiet_host_seconds(cached, 64, 4 * KIB), 0, 0.3);
+	expect_within("stripes", quiet_host_seconds(stripes, 64, 4 * KIB), 0, 0.2);
 }
 
 /* A fence waits for the host's request in the drive, which takes 0.32 s without a probe. */

@@ -15,6 +15,10 @@ enum {
 	PEAK_MS = 500,	   /* so long a latency counts as the longest one */
 	QUICK_OF_PEAK = 4, /* a request that takes at most this part of it is quick, too */
 	SLOW_PENALTY = 3,
+	/* A queue in the drive is too deep for fences if it is longer than both of these. */
+	DEEP_MS = 1000,
+	DEEP_REQUESTS = 512,
+	DEEP_PENALTY = 8,
 	ALLOWANCE_SPARE = 32, /* requests beyond twice the flow's queue */
 };
 
@@ -111,16 +115,30 @@ static uint64_t allowance_of(const struct drive *d, const struct drive_flow *f)
 	return f->allowance_ns >= d->slow_since_ns ? f->allowance : 0;
 }
 
+static bool has_waited_long(const struct drive *d, const struct drive_flow *f)
+{
+	return f->deep_ns && f->deep_ns >= d->slow_since_ns;
+}
+
+/* A slow request's penalty comes late. Without a deposit, hits would meanwhile admit ever more. */
+static uint64_t deposit_of(const struct drive *d, const struct drive_flow *f, uint64_t cost)
+{
+	return has_waited_long(d, f) ? DEEP_PENALTY * cost : cost;
+}
+
 static void update_allowance(const struct drive *d, struct drive_flow *f,
 			     const struct drive_request *r, uint64_t now)
 {
 	const uint64_t quick_ns = max_u64(WINDOW_QUICK_NS, d->peak_ns / QUICK_OF_PEAK);
-	const uint64_t most = 2 * f->wanted + (uint64_t)ALLOWANCE_SPARE * r->cost;
+	const uint64_t most = deposit_of(d, f, 2 * f->wanted + (uint64_t)ALLOWANCE_SPARE * r->cost);
+	const uint64_t penalty = has_waited_long(d, f) ? DEEP_PENALTY : SLOW_PENALTY;
 
 	f->allowance = is_slow_lately(d, now) ? allowance_of(d, f) : 0;
 	f->allowance_ns = now;
+	if (now > r->admitted_ns + DEEP_MS * MS && d->running > (uint64_t)DEEP_REQUESTS * r->cost)
+		f->deep_ns = now;
 	if (now > r->admitted_ns + quick_ns)
-		f->allowance -= min_u64(f->allowance, (uint64_t)SLOW_PENALTY * r->cost);
+		f->allowance -= min_u64(f->allowance, penalty * r->cost);
 	else if (is_slow_lately(d, now) && f->allowance < most)
 		f->allowance += r->cost;
 }
@@ -132,7 +150,7 @@ static bool has_room(const struct drive *d, const struct drive_flow *f, uint32_t
 	/* A share of 1.5 requests is 1 and 2 in turn, so that the shares add up to the window. */
 	const double fraction = (double)(f->dice % DICE_SIDES) / DICE_SIDES;
 
-	if (!counted || !d->window.size || counted <= allowance_of(d, f))
+	if (!counted || !d->window.size || deposit_of(d, f, counted) <= allowance_of(d, f))
 		return true;
 	if (!others_wait && d->running + cost <= d->window.size)
 		return true;

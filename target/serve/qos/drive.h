@@ -12,7 +12,8 @@
  * The window may delay only a request that would have waited in the drive anyway. But a store need
  * not be one queue: it may have an ailing disk, a cache or several tiers. So a flow earns an
  * allowance beyond its share with each request that is quick while others are slow, and loses three
- * times as much with each slow one. On a uniform drive, no flow keeps any.
+ * times as much with each slow one. Flows that saturate a disk behind a cache earn one, too. So a
+ * flow that has waited in a very deep queue pays more, and in advance, while the drive stays slow.
  *
  * Times are ns of reactor_now(). Any thread; a flow is used by one thread at a time.
  */
@@ -58,6 +59,7 @@ struct drive_flow {
 	uint64_t overdue_ns; /* requests that were admitted before then are overdue */
 	uint64_t progress_ns;
 	uint64_t allowance, allowance_ns; /* cost; and when it last changed */
+	uint64_t deep_ns;		  /* when it last waited in a very deep queue */
 	unsigned dice;
 };
 
