@@ -28,7 +28,7 @@ struct mirror_io {
 	struct work repeat, withdrawal;
 	struct timer watch;
 	bool given_up;
-	atomic_bool advanced; /* since `watch` was armed */
+	_Atomic uint64_t advanced_ms; /* when `repeat` began, or ended a piece; 0: it is queued */
 	int withdrawal_error;
 };
 
@@ -101,17 +101,21 @@ static void repeat_run(struct work *w)
 {
 	struct mirror_io *f = container(w, struct mirror_io, repeat);
 	struct mirror *m = f->mirror;
-	const uint64_t end = await_step(m, f->io.off, f->io.off + f->io.len);
+	uint64_t end;
 
+	f->advanced_ms = reactor_now_ms();
+	end = await_step(m, f->io.off, f->io.off + f->io.len);
 	for (uint64_t off = f->io.off, len; off < end && !m->failed; off += len) {
 		len = f->data ? end - off : min_u64(end - off, ZERO_PIECE - off % ZERO_PIECE);
 		mirror_write(m, f->data, off, len);
-		f->advanced = true;
+		if (!f->data)
+			f->advanced_ms = reactor_now_ms();
 	}
 	if (m->durable)
 		mirror_sync(m);
 	else if (f->data && f->io.off < end) /* hosts wait for what is left at the offer */
 		store_write_behind(&m->to, f->io.off, end - f->io.off);
+	m->repeated_ms = reactor_now_ms();
 }
 
 static void repeat_done(struct work *w)
@@ -130,9 +134,12 @@ static void repeat_done(struct work *w)
 static void watch_repeat(struct timer *t)
 {
 	struct mirror_io *f = container(t, struct mirror_io, watch);
+	/* A long queue of repeats is no hang. */
+	const uint64_t due = (f->advanced_ms ?: f->mirror->repeated_ms) + MIRROR_HUNG_MS;
+	const uint64_t now = reactor_now_ms();
 
-	if (atomic_exchange(&f->advanced, false) && !f->data) {
-		timer_arm(t, MIRROR_HUNG_MS);
+	if (now < due) {
+		timer_arm(t, due - now);
 		return;
 	}
 	mirror_fail(f->mirror, "failed", "%s has not completed a write within %d s",

@@ -48,6 +48,7 @@ struct mirror {
 	uint64_t copied;	   /* the present step is [copied, step_end), which may be empty */
 	_Atomic uint64_t step_end; /* it can also go back */
 	uint64_t steps;		   /* that have ended */
+	_Atomic uint64_t repeated_ms; /* when the last repeat of a host's change ended */
 
 	pthread_mutex_t sync_lock; /* held during a flush, whose error the kernel reports once */
 	_Atomic uint64_t written;  /* bytes, as a running count */
