@@ -309,6 +309,27 @@ static void flapping_world(void)
 		broken("a back-off has kept working hosts from their LUNs");
 }
 
+/* The first host has its key, or its only path, at an owner that loses its links for a while. */
+static void return_world(void)
+{
+	const struct server *from = server_of(0);
+	const bool by_key = net.reserved && rnd_chance(600);
+
+	login_everywhere(HOSTS);
+	net.admitted[0] = by_key ? 1U << from->n : UINT32_MAX;
+	for (const struct server *s = servers; !by_key && s < servers + nservers; s++)
+		if (s != from)
+			net.paths[0][s->n] = (struct path){ 0 };
+	for (unsigned h = 0; h < HOSTS; h++)
+		path_cut(h, from);
+	run_for(CLOSED + STRANDED, LUNS, "after hosts had lost their owner");
+	for (unsigned h = 0; h < HOSTS; h++)
+		path_login(h, from, now);
+	run_for(2 * STRANDED, LUNS, "after the links had returned");
+	if (server_of(0) != from)
+		broken("the LUNs have not returned to the first host");
+}
+
 /* Sets of gateways, by host. */
 struct cabling {
 	uint32_t cables[HOSTS], writes[HOSTS];
@@ -391,7 +412,8 @@ void sessions_world(void)
 	static void (*const of_group[])(void) = { cut_world,	  rights_world,	   rights_world,
 						  outage_world,	  shutdown_world,  stall_world,
 						  visitor_world,  unreached_world, flapping_world,
-						  recovery_world, recovery_world,  recovery_world };
+						  recovery_world, recovery_world,  recovery_world,
+						  return_world };
 	const bool faults = rnd_chance(300);
 
 	group_world_begin(faults);

@@ -79,6 +79,14 @@ static bool is_permitted(const struct share *s, const struct gateway *g)
 	return false;
 }
 
+static enum offer reason_of_hosts(struct share *first)
+{
+	for (struct group_member *m = &first->member; m; m = m->next)
+		if (share_of(m)->locked_out_at)
+			return OFFER_LOCKED_OUT;
+	return first->hosts.stranded == first->hosts.visitors ? OFFER_VISITOR : OFFER_ALL_HOSTS;
+}
+
 /* first may have no group. With the lock. */
 static void move_for_hosts(struct share *first, const struct announced *a)
 {
@@ -96,7 +104,7 @@ static void move_for_hosts(struct share *first, const struct announced *a)
 	}
 	to = group_move_for_hosts(r, &first->member);
 	for (struct group_member *m = &first->member; to && m; m = m->next)
-		seat_offer(share_of(m), to->id, OFFER_ALL_HOSTS);
+		seat_offer(share_of(m), to->id, reason_of_hosts(first));
 }
 
 /* With the lock. */

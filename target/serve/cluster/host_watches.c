@@ -59,8 +59,9 @@ struct host_watch *host_watches_get(const char *target, const char *initiator)
 	return &e->watch;
 }
 
-void host_watches_sweep(uint64_t now)
+uint64_t host_watches_sweep(uint64_t now)
 {
+	uint64_t first = UINT64_MAX;
 	unsigned absent = 0;
 
 	for (struct known_host **link = &entries, *e; (e = *link);) {
@@ -72,6 +73,8 @@ void host_watches_sweep(uint64_t now)
 		}
 		e->has_session = false;
 		if (keep) {
+			if (e->watch.state == HOST_ABSENT && e->watch.until < first)
+				first = e->watch.until;
 			link = &e->next;
 			continue;
 		}
@@ -79,6 +82,7 @@ void host_watches_sweep(uint64_t now)
 		tdelete(e->key, &keys, compare_keys);
 		free(e);
 	}
+	return first;
 }
 
 bool host_watches_has_absent(const char *target)

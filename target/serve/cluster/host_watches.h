@@ -9,9 +9,10 @@
 struct host_watch *host_watches_get(const char *target, const char *initiator);
 /*
  * The hosts that host_watches_get() was not called for since the last sweep are absent. Frees the
- * watches that are no longer needed, and those of absent hosts beyond a limit.
+ * watches that are no longer needed, and those of absent hosts beyond a limit. Returns when the
+ * first absent host will be forgotten, or UINT64_MAX.
  */
-void host_watches_sweep(uint64_t now);
+uint64_t host_watches_sweep(uint64_t now);
 /* After a sweep: whether a host that was here answers nowhere, and may return. */
 bool host_watches_has_absent(const char *target);
 

@@ -80,8 +80,10 @@ void share_reply_keep(struct share *s, const struct cached_reply *a);
 
 enum offer {
 	OFFER_NONE,
-	OFFER_ALL_HOSTS, /* that gateway can serve all hosts, and this one cannot */
-	OFFER_DISK,	 /* that gateway reaches the disk, and this one does not */
+	OFFER_ALL_HOSTS,  /* that gateway can serve all hosts, and this one cannot */
+	OFFER_LOCKED_OUT, /* the same, because of a host's key */
+	OFFER_VISITOR,	  /* the same, because of a host that has never been here */
+	OFFER_DISK,	  /* that gateway reaches the disk, and this one does not */
 	/* Only for the history, not for seat_offer(): */
 	OFFER_GROUP,	      /* the LUN joins the rest of its group */
 	OFFER_UNOPENED,	      /* share_pass() */

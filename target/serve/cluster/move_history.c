@@ -16,12 +16,12 @@ struct reason {
 static struct reason reason_to_give(const struct share *s)
 {
 	switch (s->offer_reason) {
+	case OFFER_LOCKED_OUT:
+		return (struct reason){ "had a host whose key is registered only at the new owner",
+					"Register the host's reservation key on all its paths." };
+	case OFFER_VISITOR:
+		return (struct reason){ "had no path to a host of the new owner" };
 	case OFFER_ALL_HOSTS:
-		if (s->locked_out_at)
-			return (struct reason){
-				"had a host whose key is registered only at the new owner",
-				"Register the host's reservation key on all its paths."
-			};
 		return (struct reason){ "lost contact with a running host", CHECK_HOSTS };
 	case OFFER_DISK:
 		return (struct reason){

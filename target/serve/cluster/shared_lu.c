@@ -325,6 +325,8 @@ void seat_offer(struct share *s, uint64_t gateway, enum offer why)
 {
 	static const char *const text[] = {
 		[OFFER_ALL_HOSTS] = "a host cannot use it here, but at that gateway",
+		[OFFER_LOCKED_OUT] = "a host cannot write to it here, but at that gateway",
+		[OFFER_VISITOR] = "a host reaches that gateway, and has not reached this one",
 		[OFFER_DISK] = "its disk answers that gateway, and not this one",
 	};
 
@@ -384,7 +386,17 @@ static bool may_admit_others(const struct pr_state *was, const struct pr_state *
 {
 	if (!was || !is)
 		return was != is;
-	return was->type != is->type || was->holder != is->holder || was->nregs != is->nregs;
+	if (was->type != is->type || was->holder != is->holder || was->nregs != is->nregs)
+		return true;
+	for (unsigned i = 0; i < is->nregs; i++) {
+		struct nexus a, b;
+
+		pr_nexus(was, i, &a);
+		pr_nexus(is, i, &b);
+		if (!nexus_eq(&a, &b))
+			return true;
+	}
+	return false;
 }
 
 void share_reserved(struct share *s, const struct lu_value *v)

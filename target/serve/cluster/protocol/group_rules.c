@@ -160,11 +160,11 @@ bool group_hands_over(const struct rules *r, const struct group_member *first,
 }
 
 /* Only hosts that keep losing their paths wait, and only to spare the others a pause. */
-static bool defers_move(const struct rules *r, const struct group_member *first)
+static bool defers_move(const struct rules *r, const struct group_member *first, uint64_t to)
 {
 	const struct host_counts *c = first->hosts;
 
-	return backs_off(r, &first->handover) && c->here && !c->urgent &&
+	return backs_off(r, &first->handover) && c->here && !hosts_are_urgent(c, to) &&
 	       !(c->stranded_names & ~first->handover.hosts);
 }
 
@@ -175,13 +175,13 @@ const struct gateway *group_move_for_hosts(const struct rules *r, struct group_m
 	unsigned most = 0;
 
 	if (first->seat->id != r->id || !group_is_settled(r, first) || !is_steady(r, first) ||
-	    !hosts_need_move(first->hosts, r->clock) || defers_move(r, first))
+	    !hosts_need_move(first->hosts, r->clock))
 		return NULL;
 	for (unsigned i = 0; i < r->n; i++) {
 		const struct gateway *g = &r->peers[i].g;
 		const unsigned helped = hosts_helped(first->hosts, g->id);
 
-		if (helped && !members_at(r, i, first) &&
+		if (helped && !members_at(r, i, first) && !defers_move(r, first, g->id) &&
 		    (helped == most ? rules_before(g, best, &by) : helped > most)) {
 			best = g;
 			most = helped;

@@ -24,7 +24,8 @@ struct host_counts {
 	unsigned stranded;	 /* hosts that are stranded, or will be */
 	uint64_t stranded_at;	 /* from when the first host is stranded; 0: none will be */
 	uint64_t stranded_names; /* a bit for each of those hosts, by the hash of its name */
-	bool urgent;		 /* lun_demand.h */
+	unsigned visitors;	 /* of the stranded hosts */
+	uint32_t urgent;	 /* bit i: a move to at[i] is urgent (lun_demand.h) */
 };
 
 /* Adds a host that reaches at[i] if bit i of `sessions` is set. self: this gateway. */
@@ -48,6 +49,7 @@ unsigned hosts_risk(const struct host_counts *c, uint64_t id);
  * the move is urgent.
  */
 unsigned hosts_helped(const struct host_counts *c, uint64_t id);
+bool hosts_are_urgent(const struct host_counts *c, uint64_t id);
 /* Whether a host is stranded. now: the table clock. */
 bool hosts_need_move(const struct host_counts *c, uint64_t now);
 

@@ -10,8 +10,10 @@ static bool is_locked_out(const struct lun_demand *d, const struct lun_host *hos
 static void count(struct host_counts *c, const struct lun_host *host, uint64_t self_id)
 {
 	host_counts_add(c, self_id, host->reach);
-	if (host->stranded_at)
-		host_counts_strand(c, host->reach, host->stranded_at, host->name);
+	if (!host->stranded_at)
+		return;
+	host_counts_strand(c, host->reach, host->stranded_at, host->name);
+	c->visitors += host->is_visitor;
 }
 
 void lun_demand_add(struct lun_demand *d, const struct lun_host *host, uint64_t self_id)
@@ -19,15 +21,16 @@ void lun_demand_add(struct lun_demand *d, const struct lun_host *host, uint64_t 
 	struct group_demand *g = d->group;
 	const bool writes = !d->reserved || host->rights.any;
 	struct lun_host h = *host;
-	bool urgent = false;
 
 	d->has_host_here |= (h.reach & d->self) != 0;
 	if (is_locked_out(d, host)) {
-		d->has_locked_out_host = urgent = true;
+		d->has_locked_out_host = true;
 		h.reach &= ~d->self;
+		g->all.urgent |= h.rights.all & h.reach;
 		h.stranded_at = d->locked_out_at;
 	} else if (h.is_visitor && h.reach & d->former_owners) {
-		urgent = !d->reserved || h.rights.all & h.reach & d->former_owners;
+		g->all.urgent |=
+			(d->reserved ? h.rights.all : UINT32_MAX) & h.reach & d->former_owners;
 	} else if (h.is_visitor) {
 		count(&g->visitors, &h, self_id);
 		h.stranded_at = 0;
@@ -37,14 +40,17 @@ void lun_demand_add(struct lun_demand *d, const struct lun_host *host, uint64_t 
 	count(&g->all, &h, self_id);
 	if (writes)
 		count(&g->writers, &h, self_id);
-	g->writers.urgent |= urgent;
 }
 
 struct host_counts group_demand_counts(const struct group_demand *g)
 {
-	if (g->writers.urgent)
-		return g->writers;
-	if (g->visitors.stranded && !g->all.here && !g->all.stranded && !g->has_absent_host)
+	struct host_counts c = g->all;
+
+	if (g->visitors.stranded && !c.here && !c.stranded && !g->has_absent_host)
 		return g->visitors;
-	return g->all;
+	/* An urgent move may leave the readers behind, so they count as if they came along. */
+	for (unsigned i = 0; i < GATEWAYS_MAX; i++)
+		if (c.urgent >> i & 1)
+			c.at[i].common = g->writers.at[i].common + (c.here - g->writers.here);
+	return c;
 }

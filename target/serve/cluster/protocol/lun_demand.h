@@ -10,8 +10,8 @@
  * - A visitor that reaches a former owner. An earlier move has left it behind.
  * - Any visitor, if this gateway has neither a host nor one that may return.
  *
- * The first two make the move *urgent*. It then ignores the back-off, and also the hosts that a
- * reservation only lets read.
+ * A move to a gateway where one of the first two can write is *urgent*. It ignores the back-off,
+ * and also the hosts that a reservation only lets read.
  */
 #ifndef TARGET_CLUSTER_PROTOCOL_LUN_DEMAND_H
 #define TARGET_CLUSTER_PROTOCOL_LUN_DEMAND_H
