@@ -338,6 +338,12 @@ bool backend_has_mark(const struct backend *be)
 	return be->ops->mark_get;
 }
 
+bool backend_is_migrating(struct backend *be)
+{
+	be = bottom_of(be);
+	return be->opened && be->ops->is_migrating && be->ops->is_migrating(be);
+}
+
 ssize_t backend_mark_get(struct backend *be, char *text, size_t size, uint64_t *id)
 {
 	be = bottom_of(be);

@@ -186,7 +186,8 @@ static bool active_eq(const struct lu_active *a, const struct lu_active *b)
  */
 static bool capacity_changed(const struct lu_value *old, const struct lu_value *next)
 {
-	if (!old->caps.size && (old->away == LU_ELSEWHERE || next->away == LU_ELSEWHERE))
+	if (!old->caps.size &&
+	    (!next->caps.size || old->away == LU_ELSEWHERE || next->away == LU_ELSEWHERE))
 		return false;
 	return old->caps.size != next->caps.size || lu_thin(old) != lu_thin(next) ||
 	       lu_unmap_zeroes(old) != lu_unmap_zeroes(next);

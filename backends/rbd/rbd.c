@@ -32,6 +32,14 @@ static int image_mark_put(struct backend *be, const char *text)
 	return r < 0 ? r : 0;
 }
 
+static bool image_is_migrating(struct backend *be)
+{
+	const struct image *m = be->priv;
+	uint64_t features = 0;
+
+	return !m->ceph->rbd_get_features(m->image, &features) && features & RBD_FEATURE_MIGRATING;
+}
+
 const struct backend_ops rbd_ops = {
 	.type = "rbd",
 	.open = image_open,
@@ -43,4 +51,5 @@ const struct backend_ops rbd_ops = {
 	.grow = image_grow,
 	.mark_get = image_mark_get,
 	.mark_put = image_mark_put,
+	.is_migrating = image_is_migrating,
 };

@@ -124,11 +124,11 @@ int file_note_compare(const struct noted_file *f, enum store_match *match)
 		return errno == ENOENT ? 0 : -errno;
 	if (!S_ISREG(now.st_mode))
 		return 0;
-	if (now.st_size > noted.st_size)
+	if (now.st_size > noted.st_size && now.st_mtime >= noted.st_mtime)
 		*match = STORE_EXTENDED;
 	else if (now.st_size == noted.st_size && is_same_time(noted.st_mtim, now.st_mtim))
 		*match = STORE_SAME;
-	else if (now.st_size < noted.st_size || !sets_mtime_late(&fs))
+	else if (now.st_size != noted.st_size || !sets_mtime_late(&fs))
 		*match = STORE_CHANGED;
 	return 0;
 }

@@ -12,7 +12,7 @@
  * The note shares the file lu-UUID.successor with the record of a move (successor.h), which takes
  * precedence. Version 0.9.0 removes that file, too, so no note outlasts the writes that it serves.
  *
- * An RBD image gets a random word in its mark (mark.h), where migrations and copies keep it. The
+ * An RBD image gets a random word in its mark (mark.h), where a migration keeps it. The
  * file lu-UUID.image has the same word, or 0 while the image is served. It also has the names that
  * the image has had, as config_backing_id(), with the latest first. Format 1, with numbers of 16
  * hexadecimal digits; text after "end" is ignored:

@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "scsi/wire.h"
 #include "target/runtime/base/hex.h"
@@ -232,6 +233,19 @@ int outdated_list_store(const struct outdated_place *p, const struct outdated_li
 	char path[PATH_MAX];
 
 	return store_list(list_path(p, path), l);
+}
+
+int admitted_list_expire(const struct outdated_place *p, const struct stat *st)
+{
+	char path[PATH_MAX];
+	struct stat list;
+
+	if (!S_ISREG(st->st_mode) || stat(path_of(p, "admitted", path), &list))
+		return 0;
+	if (st->st_ctime != list.st_mtime ? st->st_ctime < list.st_mtime
+					  : st->st_ctim.tv_nsec <= list.st_mtim.tv_nsec)
+		return 0;
+	return admitted_list_store(p, &(struct outdated_list){ 0 });
 }
 
 int admitted_list_store(const struct outdated_place *p, const struct outdated_list *l)

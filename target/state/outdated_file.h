@@ -60,6 +60,9 @@ struct outdated_list {
 				      const struct outdated_list *l);
 /* As these two, for the admissions. */
 [[nodiscard]] int admitted_list_load(const struct outdated_place *p, struct outdated_list *l);
+/* Removes that list if the LU's file, with the status st, has changed since. */
+struct stat;
+[[nodiscard]] int admitted_list_expire(const struct outdated_place *p, const struct stat *st);
 [[nodiscard]] int admitted_list_store(const struct outdated_place *p,
 				      const struct outdated_list *l);
 /* The image at p had the config_backing_id() `was`. Its replacement and its list follow it. */

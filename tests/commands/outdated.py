@@ -299,6 +299,15 @@ class ReplacedData(OutdatedTest):
         self.assertEqual([path.write() for path in (first, second, linux)], ["", "", PROTECTED])
         for path, key, outcome in (linux, "1", PROTECTED), (renamed, "0x1734d", ""):
             self.assertEqual(path.change(*nexus.COMMANDS["register"](key)) + path.write(), outcome)
+        self.roll_back()
+        self.assertEqual(list(self.problems()), ["a"])
+
+    def test_another_vm_of_the_host_is_not_named(self):
+        neighbour, vm = (Path(self, A, isid=0x80 << 40 | number << 16) for number in (1, 2))
+        self.assertEqual((neighbour.sends(QEMU, 1).write(1), vm.sends(QEMU).write()), ("", ""))
+        nexus.logout(vm.session)
+        self.roll_back()
+        self.assertEqual((Path(self, A, QEMU, 0x80 << 40 | 3 << 16).write(), self.problems()), ("", {}))
 
     def test_it_lasts_until_the_host_is_admitted(self):
         path, other = self.mounted(), self.mounted(B)
@@ -334,7 +343,8 @@ class ReplacedData(OutdatedTest):
     def test_only_a_known_initiator_is_admitted(self):
         self.assertIn("that has logged in", self.refused(1, "not_found", "host", "admit", f"{WINDOWS}1"))
         self.mounted(f"{WINDOWS}1").drop()
-        for name in f"{WINDOWS}1".upper(), B:
+        self.text("initiator", "allow", "kvm", f"{A}-new")
+        for name in f"{WINDOWS}1".upper(), B, f"{A}-new":
             self.text("host", "admit", name)
 
     def test_a_host_reports_that_it_has_no_device(self):
@@ -453,7 +463,8 @@ class ClosedFiles(OutdatedTest):
 
     def test_other_data(self):
         for command in ("qemu-img convert -n older.img disk.img", "cp -a older.img disk.img", "cp -a older.img new && mv new disk.img",
-                        "cp disk.img new && mv new disk.img", "touch -r disk.img new && truncate -s 2M new && mv new disk.img"):
+                        "cp disk.img new && mv new disk.img", "touch -r disk.img new && truncate -s 2M new && mv new disk.img",
+                        "cp -a older.img new && truncate -s 3M new && touch -d 2020-01-01 new && mv new disk.img"):
             with self.subTest(command):
                 self.assertEqual(self.write_after(command), PROTECTED)
 
@@ -470,6 +481,22 @@ class ClosedFiles(OutdatedTest):
         self.assertEqual(self.json("host", "admit", "a")["offline_luns"], ["disk"])
         self.text("lun", "online", "disk")
         self.assertEqual(Path(self).write(), "")
+
+    def test_an_admission_covers_no_later_change(self):
+        self.text("lun", "offline", "disk")
+        self.shell("touch -d 2001-01-01 disk.img")
+        self.text("host", "admit", "a")
+        admitted, = self.records("admitted")
+        soon(lambda: self.shell("cp older.img disk.img") or self.disk.stat().st_ctime_ns > admitted.stat().st_mtime_ns)
+        self.text("lun", "online", "disk")
+        self.assertEqual(Path(self).write(), PROTECTED)
+
+    def test_a_change_within_the_same_second(self):
+        self.text("lun", "offline", "disk")
+        seconds, nanoseconds = divmod(self.disk.stat().st_mtime_ns, 10**9)
+        os.utime(self.disk, ns=(0, seconds * 10**9 + (nanoseconds + 1111) % 10**9))
+        self.text("lun", "online", "disk")
+        self.assertEqual(Path(self).write(), PROTECTED)
 
     def test_no_note_outlasts_a_write(self):
         self.assertEqual(self.write_after("cp -a disk.img closed.img"), "")
@@ -577,8 +604,9 @@ class Gateways(ClusterTest):
             shutil.copyfile(file, self.ceph / "copy")
             (self.ceph / "copy").rename(file.with_name(file.name.replace(f"image.{source}", f"image.{name}")))
 
-    def switch_to(self, source):
+    def switch_to(self, source, migrating=True):
         self.copy_image(source, "disk")
+        (self.ceph / "image.disk@migrating").write_text("yes" if migrating else "")
         self.owner.text("cluster", "redefine", "disk")
 
     def rename_image(self):
@@ -656,6 +684,23 @@ class Gateways(ClusterTest):
         self.assertEqual(paths[self.owner].write(), "")
         self.while_offline(lambda: self.switch_to("older"))
         self.assertEqual(paths[self.owner].write(), PROTECTED)
+
+    def test_a_clone_with_the_present_metadata_replaces_the_data(self):
+        paths = self.mount()
+        self.while_offline(lambda: self.switch_to("disk", migrating=False))
+        self.assertEqual(paths[self.owner].write(), PROTECTED)
+
+    def test_windows_has_one_device_at_all_gateways(self):
+        self.owner.text("initiator", "allow", "kvm", f"{WINDOWS}1")
+        self.await_settled()
+        self.owner.text("snapshot", "create", "disk", "old")
+        paths = {gateway: Path(self, f"{WINDOWS}1", CLASS_DRIVER, address=gateway.address) for gateway in self.gateways}
+        self.assertEqual(paths[self.owner].write(), "")
+        self.roll_back()
+        self.assertEqual((paths[self.owner].write(), paths[self.owner].sends(LINUX).write()), (PROTECTED, ""))
+        soon(lambda: not self.list_of(self.owner))
+        self.fail_over()
+        self.assertEqual(paths[self.owner].write(), "")
 
     def test_the_stored_note_of_an_image(self):
         def store_note():

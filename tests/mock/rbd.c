@@ -195,10 +195,12 @@ int mock_rbd_get_size(rbd_image_t image, uint64_t *size)
 int mock_rbd_get_features(rbd_image_t image, uint64_t *features)
 {
 	const struct mock_image *m = image;
-	char lacks[MOCK_VALUE];
+	char lacks[MOCK_VALUE], migrating[MOCK_VALUE];
 
 	store_get(m->client, m->name, "lacks", lacks);
+	store_get(m->client, m->name, "migrating", migrating);
 	*features = (strstr(lacks, "exclusive-lock") ? 0 : RBD_FEATURE_EXCLUSIVE_LOCK) |
+		    (*migrating ? RBD_FEATURE_MIGRATING : 0) |
 		    (strstr(lacks, "layering") ? 0 : RBD_FEATURE_LAYERING);
 	return 0;
 }

@@ -8,6 +8,7 @@
 #include "target/runtime/base/host_steps.h"
 #include "target/runtime/base/json.h"
 #include "target/admin/health/problem_list.h"
+#include "target/admin/status/query.h"
 #include "target/serve/lu/lu.h"
 #include "target/serve/manage/outdated.h"
 
@@ -22,6 +23,8 @@ struct outdated_hosts {
 	struct outdated_host *v;
 	unsigned n;
 	bool incomplete;
+	struct query_pr *prs;
+	unsigned nprs;
 };
 
 /* NULL: out of memory. */
@@ -43,11 +46,28 @@ static struct outdated_host *host_of(struct outdated_hosts *all, const struct ou
 	return h;
 }
 
+static bool will_be_admitted(const struct outdated_hosts *all, const struct outdated_use *u)
+{
+	for (unsigned i = 0; u->verdict == DEVICE_OLD_DATA && i < all->nprs; i++)
+		if (all->prs[i].lu == u->lu)
+			return is_windows_cluster_node(u->session->nexus->initiator,
+						       all->prs[i].pr);
+	return false;
+}
+
+static void note_any(void *any, const struct outdated_use *)
+{
+	*(bool *)any = true;
+}
+
 static void note_device(void *hosts, const struct outdated_use *u)
 {
 	struct outdated_hosts *all = hosts;
-	struct outdated_host *h = host_of(all, u);
+	struct outdated_host *h;
 
+	if (will_be_admitted(all, u))
+		return;
+	h = host_of(all, u);
 	all->incomplete |= !h;
 	if (!h)
 		return;
@@ -104,8 +124,14 @@ static void raise_outdated(struct problem_list *problems, const struct outdated_
 void outdated_hosts_check(struct problem_list *problems)
 {
 	struct outdated_hosts all = { 0 };
+	bool any = false;
 
+	outdated_each(note_any, &any);
+	if (!any)
+		return;
+	all.prs = query_prs(NULL, &all.nprs);
 	outdated_each(note_device, &all);
+	query_prs_free(all.prs, all.nprs);
 	problems->incomplete |= all.incomplete;
 	for (unsigned i = 0; i < all.n; i++) {
 		raise_outdated(problems, &all.v[i]);

@@ -98,12 +98,15 @@ static int note_failed(const struct opening *o, int r, char *err, size_t errlen)
 int opening_compare_file(const struct opening *o, struct tie_lun *tie, char *err, size_t errlen)
 {
 	const struct noted_file file = noted_file(o);
+	const struct outdated_place place = describe(o).place;
 	struct stat st;
+	int r;
 
 	/* The backend reports a file that it cannot reach. */
 	if (!has_file_note(o) || stat(o->l->path, &st))
 		return 0;
-	return note_failed(o, file_note_compare(&file, &tie->match), err, errlen);
+	r = admitted_list_expire(&place, &st) ?: file_note_compare(&file, &tie->match);
+	return note_failed(o, r, err, errlen);
 }
 
 void opening_renew_note(const struct opening *o, const struct tie_lun *tie)
@@ -133,7 +136,8 @@ int opening_compare_image(const struct opening *o, struct tie_lun *tie, struct i
 	if (r || !note->word || !tie->home.get)
 		return note_failed(o, r, err, errlen);
 	r = mark_home_get(&tie->home, &mark, &copied);
-	if (!r && mark.born == note->word)
+	/* A clone or copy of an older snapshot has the present metadata, too. */
+	if (!r && mark.born == note->word && (!copied || backend_is_migrating(o->be)))
 		tie->match = STORE_SAME;
 	return note_failed(o, mark_is_unread(r) ? r : 0, err, errlen);
 }

@@ -162,15 +162,15 @@ void outdated_renew_path(struct outdated_record *r, const char *target, const st
 }
 
 /* Windows registers only for a cluster, which may have a single node, and any initiator name. */
-static bool is_windows_cluster_node(const char *initiator, const struct lu_value *v)
+bool is_windows_cluster_node(const char *initiator, const struct pr_state *pr)
 {
 	struct nexus n;
 
-	for (unsigned i = 0; i < v->pr->nregs; i++) {
-		pr_nexus(v->pr, i, &n);
+	for (unsigned i = 0; i < pr->nregs; i++) {
+		pr_nexus(pr, i, &n);
 		if (!strcmp(n.initiator, initiator))
 			return initiator_is_windows(initiator) ||
-			       witness_key_is_windows(v->pr->regs[i].key);
+			       witness_key_is_windows(pr->regs[i].key);
 	}
 	return false;
 }
@@ -257,7 +257,7 @@ static enum device_verdict judge(struct host_device *d, struct outdated_record *
 		return DEVICE_OTHER_DISK;
 	if (!r || !outdated_list_has(&r->list, n))
 		return DEVICE_CURRENT;
-	if (!is_windows_cluster_node(n->initiator, v))
+	if (!is_windows_cluster_node(n->initiator, v->pr))
 		return DEVICE_OLD_DATA;
 	r->dirty |= outdated_list_drop_host(&r->list, n->initiator);
 	outdated_end_uses(d->lu, is_host_of, d);
@@ -307,6 +307,10 @@ static enum device_verdict foresee(const struct session_devices *s, unsigned i)
 		return DEVICE_CURRENT;
 	if (!(s->flags[lun] & CREATED) && had_other_disk(s, lun, disk, r))
 		return DEVICE_OTHER_DISK;
+	/* Each VM of a host has a session of its own, and only one of them has this disk. */
+	if (nexus_is_libiscsi(s->nexus) && !s->flags[lun] &&
+	    !outdated_list_has_all_paths(&r->list, s->nexus->initiator))
+		return DEVICE_CURRENT;
 	return outdated_list_has(&r->list, s->nexus) ? DEVICE_OLD_DATA : DEVICE_CURRENT;
 }
 

@@ -82,6 +82,10 @@ bool host_device_created(struct host_device *d, const struct lu_value *v, bool a
 enum device_verdict host_device_check(struct host_device *d, const struct lu_value *v, bool writes);
 void host_device_end(struct host_device *d); /* the session no longer has this LU */
 
+/* Such a host may write in spite of an outdated device, because its cluster remounts the disk. */
+struct pr_state;
+bool is_windows_cluster_node(const char *initiator, const struct pr_state *pr);
+
 /* An outdated device of a session. */
 struct outdated_use {
 	const struct session_devices *session;

@@ -164,6 +164,38 @@ static int change_other_gateways(const struct outdated_place *own, const struct 
 	return err;
 }
 
+static void drop_renewed_windows(struct outdated_record *r, const struct outdated_list *other)
+{
+	pthread_mutex_lock(&outdated_lock);
+	for (unsigned i = r->list.n; i--;) {
+		const char *host = r->list.v[i].nexus.initiator;
+
+		if (initiator_is_windows(host) && !outdated_list_has_all_paths(other, host)) {
+			r->list.v[i] = r->list.v[--r->list.n];
+			r->dirty = true;
+		}
+	}
+	pthread_mutex_unlock(&outdated_lock);
+}
+
+/* Windows has one device for all paths, so only one gateway has seen it being created. */
+static void learn_from_other_gateways(struct outdated_record *r, const struct outdated_place *own)
+{
+	struct cluster_member members[MEMBERS_MAX];
+	const unsigned n = own->gateway && outdated_any(r->disk) ? cluster_members(members) : 0;
+	struct outdated_place place = *own;
+	struct outdated_list other;
+
+	for (unsigned i = 0; i < n; i++) {
+		place.gateway = members[i].g.name;
+		if (!strcmp(place.gateway, own->gateway) || outdated_list_load(&place, &other))
+			continue;
+		drop_renewed_windows(r, &other);
+		free(other.v);
+	}
+	cluster_members_free(members, n);
+}
+
 /* ---- opening a LU ---------------------------------------------------------------------------- */
 
 static int load_former_ids(struct outdated_record *r, const struct outdated_lu *l)
@@ -295,6 +327,8 @@ int outdated_open(const struct outdated_lu *l)
 	struct news n = { 0 };
 	int err = r ? load_record(r, l, 0) : -ENOMEM;
 
+	if (!err)
+		learn_from_other_gateways(r, &l->place);
 	err = err ?: read_news(r, l, &n) ?: change_record(r, &n.change);
 	if (!err && (n.change.outdated.n || n.admitted.n))
 		err = change_other_gateways(&l->place, &n.change);
