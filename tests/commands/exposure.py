@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Changes that would expose data: to hosts without a secret, or as an image that hosts offer to initialise."""
 import json
+import re
 import shutil
 import subprocess
 
@@ -44,7 +45,8 @@ class Secrets(InitTest):
         hosts = self.hosts()
         hosts.tell("address", "127.0.1.1")
         hosts.tell("from", "127.0.1.21")
-        return hosts.tell("login", DATA, f"{IQN}:{host}", *chap).split()[-1]
+        outcome, detail = hosts.tell("login", DATA, f"{IQN}:{host}", *chap).split()
+        return outcome if outcome == "open" else detail
 
     def test_a_target_that_names_nobody_admits_only_hosts_with_a_secret(self):
         self.text("host", "add", "plain", f"initiators={IQN}:plain")
@@ -54,6 +56,16 @@ class Secrets(InitTest):
         self.assertEqual([self.login_status(host) for host in ("stranger", "plain", "a")], ["0202", "0202", "0201"])
         self.assertEqual(self.login_status("a", "a", secret), "open")
         self.assertIn(DATA, self.text("host", "script", "a"))
+
+    def test_the_first_secret_locks_no_host_out(self):
+        self.config.write_text(re.sub(r"(?ms)^hosts:.*", f"""hosts: [{{name: a, initiators: ["{IQN}:a"]}}, {{name: b, initiators: ["{IQN}:b"]}}]
+targets: [{{name: "{DATA}", luns: [{{lun: 0, name: scratch, backend: memory, size: 1M}}]}}]
+""", self.config.read_text()))
+        self.incidents_of_restart()
+        self.assertIn("b has none", self.refused(1, "needs_force", "secret", "set", "a", "--generate"))
+        done = self.holdfast("secret", "set", "a", "--generate", "--force")
+        self.assertIn("admits only those with a secret", done.out + done.err)
+        self.assertNotIn("no target names", done.out + done.err)
 
     def test_commands_replace_the_implied_hosts_only_when_forced(self):
         self.text("target", "add", f"{IQN}:new")

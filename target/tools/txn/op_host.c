@@ -101,6 +101,32 @@ static void check_logins(struct txn *t, const struct host_change *c, const struc
 	}
 }
 
+bool txn_check_first_secret(struct txn *t, const struct config *before, const struct config *after)
+{
+	const struct login_host *lacking = NULL;
+
+	for (unsigned i = 0; i < after->nhosts; i++)
+		if (!after->hosts[i].auth.user[0])
+			lacking = &after->hosts[i];
+	for (unsigned i = 0; i < after->ntargets; i++) {
+		const struct config_target *target = &after->targets[i];
+
+		if (!target->implied_hosts || before->targets[i].implied_hosts)
+			continue;
+		if (lacking && target->nluns && !t->options.force && !t->options.dry_run)
+			return txn_fail_advice(
+				&t->error, TXN_NEEDS_FORCE,
+				"name its hosts with 'holdfast initiator allow', or "
+				"add --force",
+				"%s names no hosts, so it would admit only those with "
+				"a secret; %s has none",
+				target->name, lacking->name);
+		txn_note_add(t, "WARNING: %s names no hosts, so it admits only those with a secret",
+			     target->name);
+	}
+	return true;
+}
+
 void txn_note_unnamed(struct txn *t, const struct config *cfg, const struct login_host *h)
 {
 	for (unsigned i = 0; i < cfg->ntargets; i++)
@@ -162,6 +188,7 @@ static bool check_host(struct txn *t, const struct config *before, const char *n
 	check_logins(t, &c, was, NULL);
 	check_logins(t, &c, is, was);
 	warn_of_script_networks(t, after, is);
+	txn_check_first_secret(t, before, after);
 	if (is && (!was || strcmp(was->group ?: "", is->group ?: "") != 0))
 		txn_note_unnamed(t, after, is);
 	config_free(after);

@@ -292,24 +292,36 @@ static bool update_previous(struct txn *t, const struct txn_secret *which, const
 	return !strcmp(old, secret) || set(t, which, PREVIOUS, old);
 }
 
-static bool note_host(struct txn *t, const char *name)
+static bool check_host_secret(struct txn *t, const struct config *before, const char *name)
 {
-	struct config *cfg = txn_parse(t);
+	struct config *after = txn_parse(t);
+	const bool ok = after && txn_check_first_secret(t, before, after);
 
-	if (!cfg)
-		return false;
-	txn_note_unnamed(t, cfg, config_host_named(cfg, name));
-	txn_note_add(t, "'holdfast host script %s' prints the script that gives it the secret",
-		     name);
-	config_free(cfg);
-	return true;
+	if (ok) {
+		txn_note_unnamed(t, after, config_host_named(after, name));
+		txn_note_add(t,
+			     "'holdfast host script %s' prints the script that gives it the secret",
+			     name);
+	}
+	config_free(after);
+	return ok;
+}
+
+static bool set_inline(struct txn *t, const struct txn_secret *which, const char *secret)
+{
+	const struct names *n = &names[which->mutual];
+
+	return update_previous(t, which, secret) &&
+	       (!new_user(t, which) || set(t, which, n->user, new_user(t, which))) &&
+	       set(t, which, n->secret, secret);
 }
 
 bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *secret)
 {
-	const struct names *n = &names[which->mutual];
 	struct sharers others = { .own = NULL };
+	struct config *before = NULL;
 	const char *file;
+	bool ok;
 
 	if (!check(t, which, &others))
 		return false;
@@ -317,18 +329,16 @@ bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *s
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
 				"the secret is empty or has several lines (expected one line)");
 	txn_note_secret(t, secret);
-	if (txn_host(t, which->owner) && !note_host(t, which->owner))
+	if (txn_host(t, which->owner) && !(before = txn_parse(t)))
 		return false;
-	file = txn_text(t, section(t, which), n->file);
-	if (!file)
-		return update_previous(t, which, secret) &&
-		       (!new_user(t, which) || set(t, which, n->user, new_user(t, which))) &&
-		       set(t, which, n->secret, secret);
-	if (!set_file(t, which, file, secret))
-		return false;
-	txn_note_add(t, "the secret is in %s%s%s", t->secret_file.path,
-		     *others.names ? ", and is also that of " : "", others.names);
-	return true;
+	file = txn_text(t, section(t, which), names[which->mutual].file);
+	ok = file ? set_file(t, which, file, secret) : set_inline(t, which, secret);
+	ok = ok && (!before || check_host_secret(t, before, which->owner));
+	config_free(before);
+	if (ok && file)
+		txn_note_add(t, "the secret is in %s%s%s", t->secret_file.path,
+			     *others.names ? ", and is also that of " : "", others.names);
+	return ok;
 }
 
 /* Otherwise a success would suggest that the target accepts no old secret any more. */

@@ -120,6 +120,8 @@ bool txn_confirm(struct txn *t, const char *key, const char *effect, const char 
 void txn_note(struct txn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Adds a line to it. */
 void txn_note_add(struct txn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* A host's secret closes the open targets (config_imply_hosts()). Both have the same targets. */
+bool txn_check_first_secret(struct txn *t, const struct config *before, const struct config *after);
 /* Adds a line if no target's `hosts` has the host, whose secret is then unused. */
 void txn_note_unnamed(struct txn *t, const struct config *cfg, const struct login_host *h);
 /* Also true for a wildcard portal and on a gateway, where the file does not have all addresses. */
