@@ -161,12 +161,13 @@ targets:
         """What a refused command must not change: the configuration, the LUNs, and the names of all files."""
         listed = self.luns()
         luns = {name: [lun[member] for member in ("target", "lun", "state", "size", "readonly")] for name, lun in listed.items()}
-        # Nothing waits for the first record of a journal, which creates its file. That of a refused LUN still counts.
+        # Nothing waits for the lock or the first record of a journal, which create their files. That of a refused LUN still counts.
         uuids = "|".join(lun["uuid"].replace("-", "") for lun in listed.values() if lun["uuid"])
         journals = rf"/state/(sessions|lu-({uuids})\.\w+)\.0$"
         # The mock Ceph replaces its files all the time. The daemon writes these in the background, after an earlier change or for hosts.
         background = re.compile(rf"{journals}|/\.holdfast-config|"
-                                r"/state/(applied\.yaml|cluster-|events\.|host-(luns|paths)|load-history|notified|shown-|lu-\w+\.writers)")
+                                r"/state/(applied\.yaml|cluster-|events\.|host-(luns|paths)|load-history|notified|"
+                                r"sessions\.lock|shown-|lu-\w+\.writers)")
         paths = []
         for at, dirs, files in os.walk(self.dir):
             if at == f"{self.dir}/build":  # the guides' tests mount the build directory, where other jobs write their logs

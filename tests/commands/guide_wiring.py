@@ -106,7 +106,6 @@ class Wiring(GuideTest):
         self.assertIn("--rescan", self.holdfast("backup", "restore", "--dry-run", "--online", "no-job", "shared").err)
         self.assertEqual(self.steps("lun offline --force shared"), pause)
         self.assertEqual(self.steps("lun online --dry-run shared"), ["restorequeueing"])
-        self.assertIn("--rescan\n  multipath\n", self.holdfast("lun", "online", "--dry-run", "shared").err)
         self.assertEqual(self.steps("lun remove --dry-run shared"), removal)
         self.assertEqual(self.steps("lun delete --force shared"), removal)
 

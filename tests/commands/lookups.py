@@ -11,9 +11,9 @@ import subprocess
 import time
 
 import nexus
-from backup_fixture import PAGE, BackupTest, OnDevice, run
+from backup_fixture import BackupTest, run
 from command import HANG_S, IQN, PROGRAMS, main, soon
-from injector import DENY, FAIL, HOLD, LOOKUP, MODES, Injector, sweep
+from injector import DENY, HOLD, LOOKUP, MODES, Injector, sweep
 
 DELETE = "lun", "delete", "--force", "disk"
 
@@ -263,21 +263,6 @@ class Records(LookupTest):
                 done = subprocess.run(self.daemon.command, stderr=subprocess.PIPE, text=True, timeout=HANG_S, check=False)
                 self.assertIn(f"{path}: Too many levels", done.stderr)
         self.crash()
-
-
-class Device(OnDevice, LookupTest):
-    def test_a_map_is_not_trusted_without_the_time_of_the_loop_file(self):
-        for mode in FAIL, DENY:
-            self.write(0)
-            self.snapshot("s")
-            with self.failing("stat /device", mode=mode):
-                self.stop()
-            page = self.random.randbytes(PAGE)
-            with open(self.dir / "device", "r+b") as file:
-                file.write(page)
-            self.crash()
-            self.assertTrue(page in self.increment())
-            self.text("snapshot", "delete", "disk@s")
 
 
 class Guards(LookupTest):

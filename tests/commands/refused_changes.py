@@ -34,8 +34,8 @@ backups: [{{name: job, luns: [disk], to: {self.dir}/backups, manual: on}}]
         (self.dir / "latin1").write_bytes(b"targets: []\na \xe4\n")
         (self.dir / "long").write_text("#" * (1280 << 10) + "\n")
         for status, code, command, reason in (
-                (1, "needs_force", "initiator allow open b", "every host may log in to .*open now"),
-                (1, "refused", "initiator deny open b", "every host may log in to .*open"),
+                (1, "needs_force", "initiator allow open b", "every host with a secret may log in to .*open now"),
+                (1, "refused", "initiator deny open b", "every host with a secret may log in to .*open"),
                 (2, "bad_argument", f"initiator allow kvm {IQN}:\udcff", "the name is not valid UTF-8"),
                 (1, "exists", f"backup add job luns=disk to={self.dir}/other", "there is a backup job job already"),
                 (1, "exists", "portal add net listen=127.0.0.2", "there is a portal net already"),

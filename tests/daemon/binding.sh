@@ -172,16 +172,7 @@ set_up hf snapshot create data two
 down
 set_up up
 set_up serves data 0 03
-if [ "$(cat "/sys/block/${dev[strange]#/dev/}/queue/iostats")" = 1 ]; then
-	ok "a restart keeps the changed blocks of a device" since two three '"two"'
-else
-	skip "increments of a device: loop devices have no statistics"
-	set_up hf snapshot create data three
-fi
-down
-echo changed | dd of="$D/strange.img" bs=1M seek=1 conv=notrunc status=none
-set_up up
-set_up serves data 0 03
-ok "unless the file of the loop device was written" since three four null
+ok "a device that was closed is read whole" since two three null
+ok "and then only its changes" since three four '"three"'
 end_daemon
 result

@@ -34,6 +34,7 @@ targets:
     luns:
       - {lun: 0, name: backup, backend: memory, size: 16M}
   - name: $IQN:open
+    initiators: ["*"]
     luns:
       - {lun: 0, name: open, backend: memory, size: 16M}
   - name: $IQN:views
@@ -69,7 +70,7 @@ ok "a host without a secret has the target's" login "open 4" backup hv3 all the-
 ok "one with a secret keeps its own" login "open 5" backup hv1 hv1 the-secret-of-hv1
 ok "and does not have the target's" login "refused 0201" backup hv1 all the-secret-of-all
 ok "an initiator is one host only" login "refused 0202" backup hv2 hv2 the-secret-of-hv2
-ok "a target without hosts is open" login "open 6" open hv2
+ok "a target for all initiators is open" login "open 6" open hv2
 tell ready 1 0 # gets the power-on unit attention, if there is one
 ok "the disk is ready" told "status 00" ready 1 0
 

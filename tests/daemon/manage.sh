@@ -61,8 +61,8 @@ secret1=$(jq -r .secret "$out")
 ok "the diff hides it" json "(.diff | contains(\"$secret1\") | not) and (.note | contains(\"no target names hv1\"))"
 ok "a target" good target add "$IQN:disks" hosts=cluster
 ok "an empty one is listed" prints "^$IQN:disks +0 +0 +one-way +net +any +cluster$" target list
-ok "an open one" good target add "$IQN:site:open" --force
-ok "is listed as such" prints "^$IQN:site:open +0 +0 +none +net +any +\(everybody\)$" target list
+ok "an open one" good target add "$IQN:site:open" networks=127.0.0.0/8 --force
+ok "is listed as such" prints "^$IQN:site:open +0 +0 +none +net +127.0.0.0/8 +\(everybody\)$" target list
 ok "a member without a secret" fails 1 needs_force "$IQN:hv2 would log in to $IQN:disks without CHAP" \
 	host add hv2 "initiators=$IQN:hv2" group=cluster
 ok "outside of the group it is added" good host add hv2 "initiators=$IQN:hv2"

@@ -140,7 +140,7 @@ part_chain() {
 	ok "the last is deleted meanwhile" delete a@s7
 	ok "the chain goes on" eval 'configure && reload && snap a s8 && exact a s6 s8 3'
 
-	ok "a write from outside" eval 'down && printf x | dd of="$D/data/a.img" bs=1 seek=70000 conv=notrunc status=none && up && snap a s9'
+	ok "a write from outside" eval 'down && printf x | dd of="$D/data/a.img" bs=1 seek=70000 conv=notrunc status=none && up && hf host admit --all && snap a s9'
 	ok "breaks the chain" full a s8 s9 "changed while the LUN was closed"
 	ok "which is logged" logs 'event=snapshot_chain_broken lun=a .*changed while'
 	ok "and listed" listed a '[.snapshots[] | select(.chain_break).name] == ["s9"]'
@@ -607,12 +607,8 @@ part_mounts() {
 
 	set_up eval 'down && device=$(losetup -f --show "$D/data/a.img") && configure && sed -i "s|name: a, path: a.img|name: dev, path: $device|" "$F"'
 	ok "a device" eval 'up && hf host admit --all && hf snapshot create dev d1 && put 0 1 && down && up && hf snapshot create dev d2'
-	ok "keeps its chain over a restart" listed dev "[.snapshots[].chain_break] == [null, null] and (.snapshots[0].path | startswith(\"$D/data/snapshots/\"))"
-	ok "a write from outside" eval 'down && dd if=/dev/zero of="$device" count=1 conv=fsync status=none && up && hf snapshot create dev d3'
-	ok "breaks it" listed dev '.snapshots[2].chain_break != null'
-	set_up eval 'down && sed -i "/name: dev/s|reserve: 0|create: echo, delete: echo|" "$F" && up && hf snapshot create dev d4'
-	ok "so does each close of a volume that has its own snapshots" \
-		eval 'down && up && hf snapshot create dev d5 && listed dev ".snapshots[4].chain_break != null"'
+	ok "loses its chain at a restart" listed dev ".snapshots[1].chain_break != null and (.snapshots[0].path | startswith(\"$D/data/snapshots/\"))"
+	ok "but not while it is open" eval 'put 0 2 && hf snapshot create dev d3 && listed dev ".snapshots[2].chain_break == null"'
 	ok "it stops" down
 }
 

@@ -184,7 +184,12 @@ restarts() {
 	ok "it ends" finish TERM
 	ok "it starts again" start "$D/a.yaml"
 	few_changes restarted
-	increment restarted inc3
+	if [ "$kind" = device ]; then
+		ok "a device that was closed is read whole" backup restarted '.since == null'
+		ok "restarted: the copies are that instant" copies_are_instant restarted
+	else
+		increment restarted inc3
+	fi
 	ok "no message of a sanitizer" clean_log
 
 	finish KILL

@@ -484,7 +484,7 @@ static void test_too_many(void)
 	uint64_t t;
 
 	start("iops: 10");
-	w = wire_open(NULL, 3);
+	w = wire_open(&(struct login_opts){ .isid = 1 }, 3); /* libiscsi, with ISID 0, waits */
 	t = wire_now();
 	fill(w, WRITES);
 	for (unsigned i = 0; i < WRITES; i++)

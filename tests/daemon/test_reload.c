@@ -126,7 +126,7 @@ static void setup_write(const struct setup *s, const char *wrong)
 	if (s->second_target)
 		fprintf(f, "  - name: " WIRE_TARGET2 "\n    hosts: [all]\n    luns:\n"
 			   "      - {lun: 0, name: second, backend: memory, size: 1M}\n");
-	fprintf(f, "  - name: " WIRE_TARGET "\n%s    luns:\n",
+	fprintf(f, "  - name: " WIRE_TARGET "\n    initiators: [\"*\"]\n%s    luns:\n",
 		s->alias ? "    alias: an alias\n" : "");
 	luns_write(f, s);
 	fputs(wrong, f);

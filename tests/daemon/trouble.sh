@@ -65,7 +65,7 @@ ok "a monitoring system is told so" checked 0 '^HOLDFAST OK: 2 LUNs are served \
 finish TERM
 ok "a daemon that does not answer" checked 2 '^HOLDFAST CRITICAL: holdfastd does not answer$'
 cp "$D/a.yaml" "$D/image.yaml"
-echo "      - {lun: 2, name: image, path: $D/a.vhdx}
+echo "      - {lun: 2, name: image, path: $D/a.vhdx, readonly: on}
       - {lun: 3, name: meant, path: $D/b.vhdx, format: raw}" >> "$D/image.yaml"
 truncate -s 16M "$D/a.vhdx" "$D/b.vhdx"
 for f in a b; do printf vhdxfile | dd of="$D/$f.vhdx" conv=notrunc status=none; done

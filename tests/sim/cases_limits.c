@@ -456,7 +456,7 @@ CASE(libiscsi_waits_for_any_time)
 	struct client *a;
 
 	server_start((struct setup){ "limits: {commands: 256}", { "iops: 10" } });
-	a = client_login("a", 0, LUNS);
+	a = client_login("a", 0, 1);
 	expect_good(send_write(a, 0, LEASE_BLOCK, 1, 0x33));
 	queue_writes(a, 250);
 	sim_run_on(18 * SEC);

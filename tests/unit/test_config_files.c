@@ -258,8 +258,8 @@ static void test_secret_codings(void)
 		config_free(c);
 	}
 	warned = true;
-#define ODD(what)                                                                       \
-	"@/c.yaml:3: warning: targets[0].auth.secret_file: the secret in @/s has " what \
+#define ODD(what)                                                                \
+	"@/c.yaml:3: warning: targets[0].auth.secret_file: the secret has " what \
 	" (expected none, unless the hosts' secret has it, too)\n"
 	write_file("s", "secret-one-1 \n", 0600);
 	config_free(load("c.yaml", ODD("a blank at its beginning or end")));

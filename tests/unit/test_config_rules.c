@@ -264,7 +264,7 @@ static void test_open(void)
 #define HOST_WITH(more) "hosts:\n- {name: h, initiators: [iqn.2026-11.com.example:h]" more "}\n"
 #define SECRET		", auth: {user: u, secret: abcdefghijklmn}"
 		{ ONE_ADDRESS HOST_WITH(""), "", false },
-		{ ONE_ADDRESS HOST_WITH(SECRET), "", true },
+		{ ONE_ADDRESS HOST_WITH(SECRET), "", false },
 		{ ONE_ADDRESS HOST_WITH(SECRET), "  initiators: ['iqn.*']\n", false },
 		{ ONE_ADDRESS HOST_WITH(SECRET), "  networks: [192.0.2.0/24]\n", false },
 #define PATTERN(p) "  initiators: [iqn.2026-11.com.example:h, " p "]\n"
