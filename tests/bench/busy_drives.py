@@ -43,6 +43,7 @@ def seconds(action, *arguments):
 
 class Server(CommandTest):
     """Holdfast with the LUNs 1 and 2 on one store, which is a Model, REAL_DISK or CEPH. A context manager."""
+    LUN_KEYS = ", direct: on"
 
     def __init__(self, store, programs=PROGRAMS):
         super().__init__()
@@ -86,7 +87,7 @@ class Server(CommandTest):
             conf = self.start_ceph()
             stores = [f"backend: rbd, image: disk{number}, user: holdfast, ceph_conf: {conf}, size: {SIZE // M}M" for number in (1, 2)]
         else:
-            stores = [f"path: {path}, direct: on" for path in self.paths()]
+            stores = [f"path: {path}{self.LUN_KEYS}" for path in self.paths()]
         names = [f"h{number}" for number in range(HOSTS_MAX + 1)]
         hosts = ", ".join(f'{{name: {name}, initiators: ["{IQN}:{name}"]}}' for name in names)
         luns = ", ".join(f"{{lun: {number}, name: disk{number}, {store}}}" for number, store in enumerate(stores, 1))
@@ -112,6 +113,8 @@ targets: [{{name: {TARGET}, hosts: [{", ".join(names)}], luns: [{luns}]}}]
 
 
 class Tgtd(Server):
+    ENGINE = "aio"
+
     def setUp(self):
         self.make_directory()
         paths = self.paths()
@@ -124,7 +127,7 @@ class Tgtd(Server):
         create = [*admin, "--op", "new", "--mode", "target", "-T", TARGET]
         soon(lambda: subprocess.run(create, capture_output=True, check=False).returncode == 0)
         for number, path in enumerate(paths, 1):
-            run(*admin, "--op", "new", "--mode", "logicalunit", "--lun", str(number), "-b", path, "--bstype", "aio")
+            run(*admin, "--op", "new", "--mode", "logicalunit", "--lun", str(number), "-b", path, "--bstype", self.ENGINE)
         for key, value in ("MaxRecvDataSegmentLength", 262144), ("MaxXmitDataSegmentLength", 262144), ("MaxBurstLength", M):
             run(*admin, "--op", "update", "--mode", "target", "-n", key, "-v", str(value))
         run(*admin, "--op", "bind", "--mode", "target", "-I", "ALL")
@@ -330,4 +333,5 @@ class Smoke(Figures):
         self.assertEqual({math.isfinite(value) for value in results["new"].values()}, {True}, results)
 
 
-main()
+if __name__ == "__main__":
+    main()
