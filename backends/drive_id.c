@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "backends/drive_id.h"
 
+#include <fnmatch.h>
 #include <glob.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -14,6 +15,7 @@ enum { LAYERS_MAX = 16, DISKS_MAX = 256 };
 /* A set of whole disks, by the hashes of their directories. */
 struct disks {
 	unsigned n;
+	bool has_remote_or_cached;
 	uint64_t hashes[DISKS_MAX];
 };
 
@@ -22,6 +24,8 @@ static void disks_add(struct disks *disks, const char *dir)
 	/* Twice, or names that differ only at their ends would give equal sums. */
 	const uint64_t hash = fnv64_text(fnv64_text(FNV64_START, dir), dir);
 
+	disks->has_remote_or_cached |=
+		!fnmatch("@(zd|rbd|nbd)[0-9]*", strrchr(dir, '/') + 1, FNM_EXTMATCH);
 	for (unsigned i = 0; i < disks->n; i++)
 		if (disks->hashes[i] == hash)
 			return;
@@ -116,4 +120,16 @@ uint64_t drive_id_of(int fd)
 	else
 		sysfs_path(pattern, dev, "");
 	return id_of_zfs_pool(dev, S_ISBLK(st.st_mode)) ?: drive_id_in_sysfs(pattern, dev);
+}
+
+bool drive_is_remote_or_cached(int fd)
+{
+	char dir[SYSFS_PATH_MAX];
+	struct disks disks = { 0 };
+	struct stat st;
+
+	if (fstat(fd, &st))
+		return true;
+	disks_collect(&disks, sysfs_path(dir, S_ISBLK(st.st_mode) ? st.st_rdev : st.st_dev, ""), 0);
+	return disks.has_remote_or_cached;
 }

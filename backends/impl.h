@@ -41,6 +41,9 @@ void backend_complete_from(struct io_req *io, int result);
 int backend_fail(struct backend *be, int err, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
+/* Sets backend_cache_epoch(), when the store is opened or may have lost data. Any thread. */
+void backend_renew_cache_epoch(struct backend *be, bool may_be_cached);
+
 /* True for a number with one bit set. */
 static inline bool is_power_of_two(uint64_t n)
 {

@@ -706,9 +706,10 @@ also have mode 0640 and that user's primary group.
 	larger than *block_size* and smaller than a memory page (kernels with 16 or 64 KiB pages).
 	Direct I/O could corrupt it after a snapshot. With on, the log has *lun\_not\_direct*.
 
-	With direct I/O the server neither caches nor reads ahead. Set off if the memory holds most of
-	the data in use, such as a template from which many hosts boot. Also try off for hard disks
-	without a caching controller, and for hosts that write less than 4 KiB at a time to a thin file.
+	With auto, a writable LUN with direct I/O gets a read cache with read-ahead if its drive proves
+	to be slow (_docs/tuning.md_). With on, the server neither caches nor reads ahead. Set off for a
+	read-only template from which many hosts boot, or for data on a fast drive that fits in the
+	memory. Also try off for hosts that write less than 4 KiB at a time to a thin file.
 
 	With direct I/O through libaio, commands of 128 KiB or more give up about 15 % of their
 	throughput to shorter ones on the same LUN.

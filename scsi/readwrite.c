@@ -49,7 +49,8 @@ enum scsi_next plan_read(struct scsi_cmd *c, const struct lu_value *v, enum scsi
 		move = medium_edtl(c, OP_DIR_IN);
 		move = (move + v->block_size - 1) / v->block_size * v->block_size;
 		c->need_in = (uint32_t)(move < c->want ? move : c->want);
-		if (!cdb_fua(c) || !c->need_in || v->caps.durable)
+		c->fua = cdb_fua(c);
+		if (!c->fua || !c->need_in || v->caps.durable)
 			break;
 		c->lock_off = c->lba * v->block_size;
 		c->lock_len = c->need_in;

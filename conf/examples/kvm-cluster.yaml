@@ -28,8 +28,8 @@ targets:
     luns:
       # For OCFS2, GFS2 or LVM with lvmlockd. All layers use 4 KiB blocks.
       - {lun: 0, name: kvm-images, path: kvm-images.img, size: 2T, block_size: 4096}
-      # A block device of this server. direct bypasses its page cache, because the hosts cache the data already.
-      - {lun: 1, name: kvm-db, path: /dev/vg0/kvm-db, size: 200G, direct: on}
+      # A block device of this server.
+      - {lun: 1, name: kvm-db, path: /dev/vg0/kvm-db, size: 200G}
       # Installation media for all hosts.
       - {lun: 2, name: kvm-media, path: kvm-media.img, size: 50G}
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Worlds of the simulation for `make check-full`: each seed is a test. Then half as many worlds with copies, some with tiny windows, the
+# Worlds of the simulation for `make check-full`: each seed is a test. Then half as many worlds with copies, some with tiny windows or read caches, the
 # directed cases, and an eighth as many administration worlds.
 # Limits on processor time only guard against hangs.
 #
@@ -30,6 +30,10 @@ worlds "$first" "$count"
 worlds $((first + 1000000)) $((count / 2 + 1))
 worlds $((first + 2000000)) $((count / 4 + 1))
 worlds $((first + 3000000)) $((count / 16 + 1))
+worlds $((first + 4000000)) $((count / 4 + 1))
+for millions in 5 6 7; do
+	worlds $((first + millions * 1000000)) $((count / 16 + 1))
+done
 # add COMMAND...: runs it, and adds the counts of its last line.
 add() {
 	local m status=0

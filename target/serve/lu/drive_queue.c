@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "target/runtime/base/mutate.h"
+#include "target/serve/lu/read_cache.h"
 #include "target/serve/lu/runner.h"
 #include "target/serve/qos/heartbeat.h"
 
@@ -73,6 +74,8 @@ void drive_queue_measure(struct lu_cmd *c, uint64_t latency_ns)
 	const struct lu_view *p = c->gate->view;
 	const bool is_moving = p->be != p->lu->be;
 
+	if (c->cache_role == CACHE_SERVES)
+		return;
 	/* A store that fails requests at once has not become fast. */
 	if (!c->io.result && (c->io.op == IO_READ || (c->io.op == IO_WRITE && !is_moving)))
 		measure(c, latency_ns);
@@ -204,6 +207,9 @@ bool drive_queue_enter(struct lu_cmd *c, const struct drive_queue_ops *ops)
 	struct gate_flow *f;
 
 	if (c->flow || !may_wait(c))
+		return false;
+	if (c->scsi.io.op == IO_READ && read_cache_is_on(g->view) &&
+	    read_cache_covers(c, range_of(c)))
 		return false;
 	if (!g->flows)
 		g->flows = flows_new(g, ops);

@@ -11,7 +11,8 @@
  * quiesce waits for it, and an abort ends it at once. A waiting write is announced to order/.
  *
  * These never wait: commands of a witness, HEAD OF QUEUE, commands that hold a range lock, the
- * pieces of a copy, which has a deadline, and units other than reads and writes.
+ * pieces of a copy, which has a deadline, reads that the read cache has or is about to get, and units
+ * other than reads and writes.
  *
  * A view learns of its drive at its first slow unit, when a gate opens, or when the LU becomes
  * ready. Without a drive, or while that has no window, a command pays only for the inline checks

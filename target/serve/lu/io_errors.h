@@ -41,6 +41,8 @@ void io_errors_collect(struct lu_view *view, struct io_errors_evidence *e);
  * if one remains, else TROUBLES. Any thread.
  */
 enum trouble io_errors_judge(struct lu *lu, const struct io_errors_evidence *e, uint64_t now_ms);
+/* Whether an error remains. Any thread. */
+bool io_errors_any(const struct lu *lu);
 /* Describes the last error for people. False: none remains. Any thread. */
 bool io_errors_why(const struct lu *lu, char *text, size_t size);
 /* The errors for a handover, and from one. Any thread. */

@@ -14,6 +14,7 @@
 #include "target/runtime/log/log.h"
 #include "target/serve/lu/host_table.h"
 #include "target/serve/lu/lu.h"
+#include "target/serve/lu/read_cache.h"
 #include "target/serve/lu/token.h"
 #include "target/serve/lu/ua.h"
 #include "target/runtime/base/mutate.h"
@@ -80,6 +81,7 @@ void lu_free(struct lu *lu)
 	if (!lu)
 		return;
 	tokens_free(lu);
+	read_cache_free(lu);
 	host_tables_forget(lu->number);
 	for (unsigned i = 0; lu->views && i < reactor_count(); i++) {
 		lu_ref_put(lu->views[i].value);

@@ -13,6 +13,7 @@
 #include <assert.h>
 
 #include "scsi/cmd.h"
+#include "target/serve/cache/cache_unit.h"
 #include "target/serve/lu/lu.h"
 #include "target/serve/qos/drive_request.h"
 
@@ -88,9 +89,10 @@ struct lun_gate {
 	/* reactor_now_ms() of its last write (activity.h) and reservation command; 0: none. */
 	uint64_t write_ms, pr_ms;
 	struct buffer_waiters buffer_waiters;
-	struct gate_flow *flows;	    /* drive_queue.c allocates them; or NULL */
-	unsigned drive_waiters;		    /* commands that wait in them */
-	struct unmap_repeat *unmap_repeats; /* unmap_queue.c allocates them; or NULL */
+	struct gate_flow *flows;		 /* drive_queue.c allocates them; or NULL */
+	unsigned drive_waiters;			 /* commands that wait in them */
+	struct heartbeat_history *cache_history; /* read_cache.c allocates it; or NULL */
+	struct unmap_repeat *unmap_repeats;	 /* unmap_queue.c allocates them; or NULL */
 };
 
 /* With g->orphan set, the gate takes nothing from the nexus's session; lun_gate_put() closes it. */
@@ -123,6 +125,7 @@ struct lu_cmd {
 	struct cds_list_head deciding_link; /* view->deciding */
 	struct cds_list_head unmap_link;    /* view->unmaps */
 	uint64_t unmap_since_ns;	    /* with that: its arrival, or that of its first try */
+	struct cache_unit cache;	    /* with `cache_role` */
 	struct drive_request drive_request; /* with `flow` */
 	uint64_t queued_ns;		    /* likewise: when it got there */
 
@@ -133,10 +136,12 @@ struct lu_cmd {
 	struct cds_list_head wait; /* a list where it waits: the view's, or one of its owner's */
 	uint64_t hooked_ns;	   /* since when its unit has waited for the write hook; or 0 */
 	bool dead;		   /* aborted: no further unit begins */
-	bool through;	     /* has FUA only because home does not know yet that its nexus writes */
-	bool barred;	     /* its IO_EXTENT covers blocks that have a barrier */
-	uint8_t unmap_place; /* enum unmap_place */
-	uint32_t left;	     /* not 0: over for its initiator; bytes of buffers, plus 1 */
+	bool through; /* has FUA only because home does not know yet that its nexus writes */
+	bool barred;  /* its IO_EXTENT covers blocks that have a barrier */
+	enum cache_role cache_role;
+	enum cache_right cache_right;
+	uint8_t unmap_place;	/* enum unmap_place */
+	uint32_t left;		/* not 0: over for its initiator; bytes of buffers, plus 1 */
 	struct gate_flow *flow; /* drive_queue.h: it has a place in the window, or waits; or NULL */
 	uint64_t seq;		/* number of the unit in the backend */
 	uint64_t begun_ns;	/* when it began; of a watched LU only */

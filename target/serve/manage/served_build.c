@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/serve/cache/page_pool.h"
 #include "target/serve/cluster/cluster.h"
 #include "target/config/config_buffers.h"
 #include "target/config/config_lookup.h"
@@ -299,6 +300,7 @@ void daemon_serve(struct served *s)
 		__atomic_store_n(&n->map, s->maps[i], __ATOMIC_RELEASE);
 	}
 	buf_budget_with(config_buffers(s->cfg, daemon_state.memory), config_buffers(s->cfg, 0));
+	page_pool_set_size(daemon_state.memory / READ_CACHE_SHARE);
 	serve_limits(s);
 	serve_settings(s);
 	__atomic_store_n(&daemon_state.served, s, __ATOMIC_RELEASE);
@@ -347,6 +349,7 @@ void daemon_teardown(struct daemon *d, void (*closed)(void))
 	host_luns_end();
 	admission_end();
 	outdated_end();
+	page_pool_end();
 	if (s)
 		daemon_forget(s);
 	free(d->state_dir);
