@@ -18,8 +18,8 @@ uint64_t drive_id_of(int fd);
 /* Whether a ZFS volume, a Ceph image or a network block device is below it. May block. */
 bool drive_is_remote_or_cached(int fd);
 /*
- * As drive_id_of(), for the directories of devices in sysfs that a pattern of glob(3) matches. `otherwise`
- * stands for the drive if there are none.
+ * As drive_id_of(), for the directories of devices in sysfs that a pattern of glob(3) matches.
+ * `otherwise` stands for the drive if there are none.
  */
 uint64_t drive_id_in_sysfs(const char *pattern, dev_t otherwise);
 

@@ -287,9 +287,11 @@ int label_guard(int fd, uint64_t data_offset)
 {
 	const uint64_t at = data_offset - PARTITION_TO_DATA;
 	uint64_t size = 0, sector = 0;
+	const int err = read_geometry(fd, &size, &sector);
 
-	return read_geometry(fd, &size, &sector)
-		       ?: write_protective_mbr(fd, at, (size / MIB - 1) * MIB - at, sector);
+	if (err || !sector)
+		return err ?: -EINVAL;
+	return write_protective_mbr(fd, at, (size / MIB - 1) * MIB - at, sector);
 }
 
 /* Writes one of the two copies. Its header is not durable before all that was written earlier. */
@@ -347,7 +349,8 @@ int label_write(int fd, uint64_t data_offset)
 		return -errno;
 	memcpy(label.guid, magic, sizeof(magic));
 	label.guid[sizeof(magic)] = FORMAT;
-	err = zero_range(fd, 0, data_offset) ?: label_guard(fd, data_offset) ?: write_tail_and_head(fd, &label, sector);
+	err = zero_range(fd, 0, data_offset) ?: label_guard(fd, data_offset);
+	err = err ?: write_tail_and_head(fd, &label, sector);
 	/* The kernel may still have former partitions. If we may not do this, udev does. */
 	if (!err)
 		(void)ioctl(fd, BLKRRPART);

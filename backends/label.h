@@ -12,8 +12,8 @@
  *
  * The one partition, "Holdfast LUN", reaches from FirstUsableLBA to 1 MiB before the device's end.
  * A multipath device has none, because kpartx would map it and so lock the device. The partition
- * begins with a protective MBR of its own, without which pvcreate and mkfs would take it for unused.
- * Version 0.9.0 wrote none, and ignores it. The rest of both margins has zeroes.
+ * begins with a protective MBR of its own, without which pvcreate and mkfs would take it for
+ * unused. Version 0.9.0 wrote none, and ignores it. The rest of both margins has zeroes.
  *
  * Sizes and offsets are bytes. Functions return 0 or -errno. Any thread that may block.
  */

@@ -91,7 +91,9 @@ struct scsi_cmd {
 	bool readonly; /* this initiator may only read, whatever others may do */
 	/* It came over a port of another gateway, which is in standby state. */
 	bool standby;
-	/* The LU is offline, and must not report its last size, because the host's device is new. */
+	/*
+	 * The LU is offline, and must not report its last size, because the host's device is new.
+	 */
 	bool sizeless;
 	/*
 	 * Set by the caller before SCSI_EV_IO of IO_EXTENT: the command is older than

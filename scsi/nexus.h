@@ -26,9 +26,9 @@ static inline bool nexus_same_iport(const struct nexus *a, const struct nexus *b
 }
 
 /*
- * Whether it has the ISID that libiscsi chooses: a random one with the qualifier 0. QEMU, which uses
- * that library, has no timeout for a command. But it fails one after the eighth BUSY or TASK SET
- * FULL, which may come within seconds (block/iscsi.c). Pure.
+ * Whether it has the ISID that libiscsi chooses: a random one with the qualifier 0. QEMU, which
+ * uses that library, has no timeout for a command. But it fails one after the eighth BUSY or TASK
+ * SET FULL, which may come within seconds (block/iscsi.c). Pure.
  */
 static inline bool nexus_is_libiscsi(const struct nexus *n)
 {

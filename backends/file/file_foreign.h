@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Notices that another program has written to a store whose data is cached (backend_cache_epoch()),
- * and drops that data. The store's lock does not stop programs such as dd. Part of file_watch.c, and
- * called with its lock.
+ * and drops that data. The store's lock does not stop programs such as dd. Part of file_watch.c,
+ * and called with its lock.
  */
 #ifndef BACKENDS_FILE_FOREIGN_H
 #define BACKENDS_FILE_FOREIGN_H

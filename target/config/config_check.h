@@ -64,8 +64,8 @@ void check_patterns(struct check *k, const yaml_node_t *map, bool served);
 /* Checks the section `hosts`. The reader's path is empty. */
 void check_hosts(struct check *k);
 /*
- * After the checks. Where a host needs a CHAP secret, a target without an ACL, networks or CHAP of its
- * own admits only the hosts that have a secret. This gives such targets those hosts.
+ * After the checks. Where a host needs a CHAP secret, a target without an ACL, networks or CHAP of
+ * its own admits only the hosts that have a secret. This gives such targets those hosts.
  */
 void config_imply_hosts(struct config *c);
 /* Checks the hosts and groups that a target names. The reader's path is that of the target. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The note that the clean close of a LU makes of its store. The next opening compares them, to tell
- * whether the data was replaced meanwhile (serve/manage/outdated.h). Another inode, image ID or name
- * proves nothing. A note ends before the LU is served, so there is none after a crash.
+ * whether the data was replaced meanwhile (serve/manage/outdated.h). Another inode, image ID or
+ * name proves nothing. A note ends before the LU is served, so there is none after a crash.
  *
  * A file is noted by its size and mtime, which `cp -a` and `rsync -a` keep. Format 1:
  *

@@ -15,11 +15,11 @@
  * ISID has 12 hexadecimal digits and TPGT has 4. Without them, the line means all of the
  * initiator's paths. Text after "end" is ignored, so one write replaces an object.
  *
- * Each gateway has a list of its own, lu-UUID.outdated.GATEWAY, because only it sees the new devices
- * on its paths. Version 0.9.0 had one lu-KEY.outdated for all gateways.
+ * Each gateway has a list of its own, lu-UUID.outdated.GATEWAY, because only it sees the new
+ * devices on its paths. Version 0.9.0 had one lu-KEY.outdated for all gateways.
  *
- * lu-KEY.admitted, in the same format, has the initiator names and patterns that were admitted while
- * the LU was offline. The next opening or replacement removes it.
+ * lu-KEY.admitted, in the same format, has the initiator names and patterns that were admitted
+ * while the LU was offline. The next opening or replacement removes it.
  *
  * KEY is the LU's UUID. For an RBD image, whose UUID an offline gateway does not know, it is its
  * config_backing_id(), big endian, followed by zeroes.

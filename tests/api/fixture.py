@@ -207,7 +207,8 @@ class Hosts:
 
     def create_device(self, session, disk):
         """As Linux does when it finds a disk."""
-        for cdb in "120000002400", "120000006000", *(f"1201{page}000400" for page in ("00", "80", "83", "b0")), "9e10" + "00" * 11 + "200000":
+        pages = (f"1201{page}000400" for page in ("00", "80", "83", "b0"))
+        for cdb in "120000002400", "120000006000", *pages, "9e10" + "00" * 11 + "200000":
             self.ask(session, disk, cdb)
 
     def does(self, action, session, disk, *arguments):

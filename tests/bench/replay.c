@@ -5,12 +5,12 @@
  *
  *	replay PORT TARGET INITIATOR DEPTH BYTES < COMMANDS
  *
- * Each line is "KIND OFFSET LENGTH" in bytes, where KIND is R (read), W (write), F (write with FUA) or
- * S (flush). Commands begin in order, up to DEPTH at a time. One waits while it overlaps an earlier one
- * and either writes; a flush waits for all. BYTES is the size of the LUN.
+ * Each line is "KIND OFFSET LENGTH" in bytes, where KIND is R (read), W (write), F (write with FUA)
+ * or S (flush). Commands begin in order, up to DEPTH at a time. One waits while it overlaps an
+ * earlier one and either writes; a flush waits for all. BYTES is the size of the LUN.
  *
- * Each word of a sector has the number of its page of 4 KiB, shifted left by 16 bits, plus the number
- * of its last write. That is 0 at first. The program prints its time in seconds.
+ * Each word of a sector has the number of its page of 4 KiB, shifted left by 16 bits, plus the
+ * number of its last write. That is 0 at first. The program prints its time in seconds.
  */
 #include <inttypes.h>
 #include <iscsi/iscsi.h>

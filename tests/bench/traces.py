@@ -62,7 +62,8 @@ class OnArray:
             path = self.dir / f"commands-{number}"
             path.write_text("".join(f"{kind} {offset} {length}\n" for kind, offset, length in machine.commands))
             command = PROGRAMS / "tests/bench/replay", ISCSI_PORT, TARGET, f"{IQN}:h{number}", str(machine.depth), str(self.size)
-            processes.append(self.enterContext(subprocess.Popen(command, stdin=self.enterContext(open(path, "rb")), stdout=subprocess.PIPE)))
+            with open(path, "rb") as commands:
+                processes.append(self.enterContext(subprocess.Popen(command, stdin=commands, stdout=subprocess.PIPE)))
         times = [process.communicate()[0] for process in processes]
         self.assertEqual({process.returncode for process in processes}, {0})
         return max(map(float, times)), self.requests() - before

@@ -16,8 +16,8 @@ HEADERS = {"VHDX": b"vhdxfile", "qcow2": b"QFI\xfb\0\0\0\3"}
 class Secrets(InitTest):
     def test_no_command_opens_the_server(self):
         self.text("host", "add", "plain", f"initiators={IQN}:plain")
-        for command in (f"target add {IQN}:new networks=127.0.0.0/8", f"target add {IQN}:new initiators={IQN}:x", f"target add {IQN}:new hosts=a,plain",
-                        "lun map vms plain", "initiator allow data plain", f"initiator allow data {IQN}:x*"):
+        for command in (f"target add {IQN}:new networks=127.0.0.0/8", f"target add {IQN}:new initiators={IQN}:x",
+                        f"target add {IQN}:new hosts=a,plain", "lun map vms plain", "initiator allow data plain", f"initiator allow data {IQN}:x*"):
             with self.subTest(command):
                 self.assertIn("would be open without a CHAP secret", self.refused(1, "needs_force", *command.split()))
 
@@ -58,7 +58,8 @@ class Secrets(InitTest):
         self.assertIn(DATA, self.text("host", "script", "a"))
 
     def test_the_first_secret_locks_no_host_out(self):
-        self.config.write_text(re.sub(r"(?ms)^hosts:.*", f"""hosts: [{{name: a, initiators: ["{IQN}:a"]}}, {{name: b, initiators: ["{IQN}:b"]}}]
+        self.config.write_text(re.sub(r"(?ms)^hosts:.*", f"""\
+hosts: [{{name: a, initiators: ["{IQN}:a"]}}, {{name: b, initiators: ["{IQN}:b"]}}]
 targets: [{{name: "{DATA}", luns: [{{lun: 0, name: scratch, backend: memory, size: 1M}}]}}]
 """, self.config.read_text()))
         self.incidents_of_restart()

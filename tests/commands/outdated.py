@@ -519,7 +519,8 @@ class ClosedFiles(OutdatedTest):
 
     def test_the_stored_note(self):
         note = self.dir / f"state/lu-{self.luns()['disk']['uuid'].replace('-', '')}.successor"
-        copy = f"cp -p disk.img new && mv new disk.img && touch -d @1799000000.123456789 disk.img && cp {STORED.resolve()}/format-1.closed {note}"
+        copy = ("cp -p disk.img new && mv new disk.img && touch -d @1799000000.123456789 disk.img"
+                f" && cp {STORED.resolve()}/format-1.closed {note}")
         self.assertEqual(self.write_after(copy), "")
         self.assertEqual(self.write_after(f"{copy} && truncate -s -1 {note}"), PROTECTED)
 

@@ -50,7 +50,8 @@ class Sizes(CommandTest):
             self.assertEqual(self.written("bandwidth", "lun", "set", "disk", f"bandwidth={typed}"), "80M")
         for typed in "80Mb", "80mb", "80Mbit", "80 Mbit/s", "80Mbps":
             for place in ("lun", "set", "disk"), ("host", "set", "a"):
-                self.assertIn("write 80M if you mean bytes, or 10M if you mean bits", self.refused(1, "invalid", *place, f"bandwidth={typed}"))
+                self.assertIn("write 80M if you mean bytes, or 10M if you mean bits",
+                              self.refused(1, "invalid", *place, f"bandwidth={typed}"))
         self.config.write_text(self.configuration().replace("size: 1M", "size: 1M, bandwidth: 80Mb"))
         self.assertIn("or 10M if you mean bits", self.holdfast("reload").err)
 

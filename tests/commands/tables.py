@@ -12,7 +12,7 @@ from command import IQN, CommandTest, GatewayTest, main, soon
 # A command, and the titles of each of its tables with --wide. A pipe lacks those with "+", a terminal of 80 columns may lack any.
 SERVER = {
     "status": ["REACTOR, SERVES, CONNECTIONS, SESSIONS, TASKS, TURNS, SLEEPS, MESSAGES, I/OS, CPU"],
-    "top --once": ["LUN, IOPS, READ/S, WRITTEN/S, LATENCY, 99 %, QUEUE, +COPIED/S, +REFUSED, TARGET",
+    "top --once": ["LUN, IOPS, READ/S, WRITTEN/S, LATENCY, 99 %, QUEUE, +COPIED/S, +REFUSED, TARGET, +CACHED, +HITS %",
                    "HOST, IOPS, READ/S, WRITTEN/S, LATENCY, QUEUE, SESSIONS"],
     "session list": ["TARGET, INITIATOR, ISID, TSIH, PORTAL, GROUP, PEER, REACTOR, SINCE, DIGESTS, COMMANDS, READ, WRITTEN, TASKS, OLDEST"],
     "lun list": ["TARGET, LUN, NAME, TYPE, SIZE, BLOCK, STATE, ENGINE, HOME, CACHE, THIN, READONLY, SESSIONS, TASKS, OLDEST, +LATENCY, "

@@ -273,6 +273,21 @@ static unsigned units_in_disk(void)
 	return n;
 }
 
+CASE(aborted_read_does_not_go_on_to_the_disk)
+{
+	enum { ABORT_TASK = 1 };
+	struct request *r;
+
+	start();
+	r = send_read(host, 0, hang_read_ahead(), BLOCKS);
+	sim_run_on(JITTER);
+	disk_hold(0, READS);
+	client_tmf(host, ABORT_TASK, 0, r);
+	sim_run_on(2 * READ_CACHE_PATIENCE_MS * MS);
+	EXPECT(units_in_disk() == 1);
+	disk_hold(0, 0);
+}
+
 CASE(reader_that_skips_gets_no_read_ahead)
 {
 	enum { READS_MADE = 50 };

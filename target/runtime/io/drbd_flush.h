@@ -15,8 +15,8 @@ enum { DRBD_MAJOR = 147 };
 bool file_on_drbd(int fd);
 
 /*
- * Whether the peer's disk is known to have no volatile cache, so that a flush need not reach it. The
- * monitor of the pair says so (pair_report.h).
+ * Whether the peer's disk is known to have no volatile cache, so that a flush need not reach it.
+ * The monitor of the pair says so (pair_report.h).
  */
 bool drbd_peer_is_safe(void);
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Memory that the kernel may take back when it needs some, without swapping (MADV_FREE). A page that
- * it has taken reads as zeroes. The memory is in no core dump and no child process. Any thread.
+ * Memory that the kernel may take back when it needs some, without swapping (MADV_FREE). A page
+ * that it has taken reads as zeroes. The memory is in no core dump and no child process. Any
+ * thread.
  */
 #ifndef TARGET_IO_LAZY_MEMORY_H
 #define TARGET_IO_LAZY_MEMORY_H

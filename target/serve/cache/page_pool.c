@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The first word of each page in memory is SENTINEL, and struct page has the data of that word. A page
- * that the kernel has taken has lost the sentinel. So a reader checks it after its copy. A writer
- * exchanges it before its copy, and nothing else sets it.
+ * The first word of each page in memory is SENTINEL, and struct page has the data of that word. A
+ * page that the kernel has taken has lost the sentinel. So a reader checks it after its copy. A
+ * writer exchanges it before its copy, and nothing else sets it.
  */
 #include "target/serve/cache/page_pool.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The memory of the read caches of all LUs (lu/read_cache.h): pages of 4 KiB, each valid by sectors of
- * 512 bytes. Any page may vanish at any time, because a newer one replaces it (CLOCK), or because the
- * kernel takes it (runtime/io/lazy_memory.h). The pool knows nothing about coherence.
+ * The memory of the read caches of all LUs (lu/read_cache.h): pages of 4 KiB, each valid by sectors
+ * of 512 bytes. Any page may vanish at any time, because a newer one replaces it (CLOCK), or
+ * because the kernel takes it (runtime/io/lazy_memory.h). The pool knows nothing about coherence.
  *
  * Ranges are bytes, and whole sectors. Any thread; one at a time for each owner.
  */

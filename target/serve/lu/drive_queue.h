@@ -11,7 +11,7 @@
  * quiesce waits for it, and an abort ends it at once. A waiting write is announced to order/.
  *
  * These never wait: commands of a witness, HEAD OF QUEUE, commands that hold a range lock, the
- * pieces of a copy, which has a deadline, reads that the read cache has or is about to get, and units
+ * pieces of a copy, which has a deadline, reads whose data the read cache has, and units
  * other than reads and writes.
  *
  * A view learns of its drive at its first slow unit, when a gate opens, or when the LU becomes

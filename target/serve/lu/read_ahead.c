@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Part of read_cache_parts.h: the reads that the cache makes by itself. Hosts never see their errors. */
+/*
+ * Part of read_cache_parts.h: the reads that the cache makes by itself. Hosts never see their
+ * errors.
+ */
 #include <stdatomic.h>
 #include <stdlib.h>
 

@@ -303,6 +303,11 @@ static void waiter_continue(struct lu_cmd *c, bool may_wait)
 	enum lookup result;
 
 	timer_cancel(patience);
+	if (c->dead) { /* nobody gets its data */
+		c->io.result = 0;
+		c->io.done(&c->io);
+		return;
+	}
 	pthread_mutex_lock(&rc->lock);
 	result = look_up(rc, c, may_wait);
 	pthread_mutex_unlock(&rc->lock);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A write-through cache of clean data with read-ahead, for a LU whose drive has slow reads
- * (cache/drive_speed.h). Each change goes to the backend as without it, so the cache never has the only
- * copy of anything. It stands where lu_view_submit() calls the backend, below gates and order/. To
- * drains and quiesces, a read that it serves and its own read-ahead are units in the backend.
+ * (cache/drive_speed.h). Each change goes to the backend as without it, so the cache never has the
+ * only copy of anything. It stands where lu_view_submit() calls the backend, below gates and
+ * order/. To drains and quiesces, a read that it serves and its own read-ahead are units in the
+ * backend.
  *
  * Coherence: a change drops its range when it begins. The data of a read or write enters the cache
  * only if no other change has overlapped it in the backend. All changes of a served store
@@ -15,8 +16,8 @@
  *   read probes the drive once a second.
  * - Heartbeats, reads with FUA, and all commands but READ always reach the drive.
  *
- * Without a cache, a unit pays only for the inline checks here. Functions run on the view's reactor,
- * unless they say otherwise.
+ * Without a cache, a unit pays only for the inline checks here. Functions run on the view's
+ * reactor, unless they say otherwise.
  */
 #ifndef TARGET_LU_READ_CACHE_H
 #define TARGET_LU_READ_CACHE_H

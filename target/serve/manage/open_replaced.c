@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Whether the data of a LU was replaced while it was closed (state/close_note.h), and its records of
- * outdated devices (outdated_lu.h).
+ * Whether the data of a LU was replaced while it was closed (state/close_note.h), and its records
+ * of outdated devices (outdated_lu.h).
  */
 #include <errno.h>
 #include <stdio.h>
@@ -77,7 +77,7 @@ void opening_note_closed(struct opening *o)
 
 	if (has_file_note(o))
 		err = note_file(o);
-	else if (has_image_note(o) && backend_has_mark(o->be) && !opening_lost(o))
+	else if (has_image_note(o) && backend_has_mark(o->be))
 		err = note_image(o);
 	if (err)
 		log_warn("event=lun_unnoted lun=%s msg=\"its close cannot be recorded: %s. A copy "

@@ -12,10 +12,10 @@
  * disk was not online.
  *
  * A new device counts only for its own path. All other paths that the host has had on this server
- * stay outdated, with or without a session (state/known_nexus.h), and each gateway has a list of its
- * own. A path that the host has never had is not outdated any more, because libiscsi reconnects with
- * a new ISID. While a path uses its old device, the new one may not write either: it may have joined
- * the old multipath device.
+ * stay outdated, with or without a session (state/known_nexus.h), and each gateway has a list of
+ * its own. A path that the host has never had is not outdated any more, because libiscsi reconnects
+ * with a new ISID. While a path uses its old device, the new one may not write either: it may have
+ * joined the old multipath device.
  *
  * For a changed number, host_luns.h keeps the old disk until the host has created new devices.
  *
@@ -63,8 +63,8 @@ struct host_device {
 };
 
 /*
- * Whether this initiator caches no blocks, so that nothing of it can be outdated: iPXE, and `holdfast
- * doctor`. Both borrow the name of a host, and say nothing about its devices. Pure.
+ * Whether this initiator caches no blocks, so that nothing of it can be outdated: iPXE, and
+ * `holdfast doctor`. Both borrow the name of a host, and say nothing about its devices. Pure.
  */
 bool initiator_has_no_devices(const uint8_t isid[6]);
 
@@ -99,8 +99,8 @@ struct outdated_use {
 	} state; /* idle: it may have been deleted */
 };
 /*
- * Calls fn for each of those through which a host could try to write to a LU that is served, here or
- * by another gateway; for some of them twice. fn runs under a lock, and must not call these
+ * Calls fn for each of those through which a host could try to write to a LU that is served, here
+ * or by another gateway; for some of them twice. fn runs under a lock, and must not call these
  * functions. Any thread but a reactor, within a visit.
  */
 void outdated_each(void (*fn)(void *arg, const struct outdated_use *u), void *arg);

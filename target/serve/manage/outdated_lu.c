@@ -333,7 +333,8 @@ int outdated_open(const struct outdated_lu *l)
 	if (!err && (n.change.outdated.n || n.admitted.n))
 		err = change_other_gateways(&l->place, &n.change);
 	/* Deferred devices are applied last, so that a failed attempt does not use them up. */
-	err = err ?: outdated_record_store(r) ?: forget_news(l, &n) ?: apply_record(r, l->target, 0);
+	err = err ?: outdated_record_store(r) ?: forget_news(l, &n);
+	err = err ?: apply_record(r, l->target, 0);
 	free(n.admitted.v);
 	free(n.change.outdated.v);
 	return err;

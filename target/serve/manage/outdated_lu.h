@@ -41,8 +41,8 @@ struct outdated_admission {
 	void *arg;
 };
 /*
- * For a LU that is served, here or by another gateway. The owner also changes the lists of the other
- * gateways. Changed numbers need host_luns_renew() before.
+ * For a LU that is served, here or by another gateway. The owner also changes the lists of the
+ * other gateways. Changed numbers need host_luns_renew() before.
  */
 [[nodiscard]] int outdated_admit(const struct lu *lu, const struct outdated_admission *a);
 /* For an offline LU. It applies at the next opening, unless Holdfast replaces the data before. */

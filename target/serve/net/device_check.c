@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/serve/net/device_check.h"
 
-#include <stdlib.h>
-
 #include "scsi/table.h"
 #include "target/runtime/log/log.h"
+#include "target/serve/manage/daemon_state.h"
 #include "target/serve/manage/open.h"
 #include "target/serve/net/conn.h"
 
@@ -41,41 +40,6 @@ static enum device_verdict check_use(struct task_set *ts, bool writes)
 	return verdict;
 }
 
-struct ping_request {
-	struct msg msg;
-	const struct host_entry *host; /* only compared */
-};
-
-static void ping_path(struct conn *c, void *request)
-{
-	const struct ping_request *rq = request;
-
-	if (c->state == CONN_FULL && !c->hold && !c->close_after_tx && c->session->host == rq->host)
-		conn_ping(c);
-}
-
-static void ping_paths_here(struct msg *m)
-{
-	conn_each(ping_path, m);
-	free(m);
-}
-
-/*
- * A host that has crashed and booted resets its former connections when they are pinged, long before
- * they would time out. Until then, their devices keep its new ones from writing.
- */
-static void ping_paths(const struct host_entry *host)
-{
-	for (unsigned i = 0; i < reactor_count(); i++) {
-		struct ping_request *rq = malloc(sizeof(*rq));
-
-		if (!rq)
-			return;
-		*rq = (struct ping_request){ .msg.fn = ping_paths_here, .host = host };
-		reactor_send(reactor_at(i), &rq->msg);
-	}
-}
-
 static void check_command(struct task *t)
 {
 	struct scsi_cmd *c = &t->cmd.scsi;
@@ -89,8 +53,13 @@ static void check_command(struct task *t)
 	enum device_verdict verdict;
 
 	if (scan == SCAN_CREATED || scan == SCAN_AFTER_LOGOUT) {
-		if (host_device_created(&ts->device, v, scan == SCAN_AFTER_LOGOUT))
-			ping_paths(ts->session->host);
+		/*
+		 * A host that has crashed and booted resets its former connections when they are
+		 * pinged. Until then, their devices keep its new ones from writing.
+		 */
+		if (host_device_created(&ts->device, v, scan == SCAN_AFTER_LOGOUT) &&
+		    daemon_state.ping)
+			daemon_state.ping(ts->session->host);
 		ts->checked = CHECKED_NOTHING;
 	}
 	/* With a size, the host would create a multipath device, on which vgs hangs. */

@@ -8,9 +8,9 @@
  * reconnection it resumes its I/O, registers its key, or reads the VPD pages again. So the first
  * other command of a session decides whether a scan begins. For the admission that is enough.
  *
- * Tools and bus scans send that INQUIRY, too. So a device counts as created only when its driver has
- * also read the Block Limits page: before any write or reservation command, and without a pause of
- * over 10 s. Linux's sd, Windows' class driver and QEMU all do that.
+ * Tools and bus scans send that INQUIRY, too. So a device counts as created only when its driver
+ * has also read the Block Limits page: before any write or reservation command, and without a pause
+ * of over 10 s. Linux's sd, Windows' class driver and QEMU all do that.
  *
  * Linux asks for 36 bytes of standard data, then for all, and then for the list of VPD pages
  * (scsi_probe_lun(), scsi_add_lun()). Sessions of open-iscsi must always begin a probe so, because

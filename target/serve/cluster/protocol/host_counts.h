@@ -45,8 +45,8 @@ unsigned hosts_risk(const struct host_counts *c, uint64_t id);
 
 /*
  * How many stranded hosts a move to a gateway would help. While a host is here, the result is 0
- * unless all hosts that are here are known to reach that gateway. So must all stranded hosts, unless
- * the move is urgent.
+ * unless all hosts that are here are known to reach that gateway. So must all stranded hosts,
+ * unless the move is urgent.
  */
 unsigned hosts_helped(const struct host_counts *c, uint64_t id);
 bool hosts_are_urgent(const struct host_counts *c, uint64_t id);

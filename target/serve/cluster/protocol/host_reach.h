@@ -43,7 +43,9 @@ struct host_watch {
 	uint64_t until;
 };
 
-/* Call this after each change of s. Returns `until` of a host that is elsewhere or a visitor, or 0. */
+/*
+ * Call this after each change of s. Returns `until` of a host that is elsewhere or a visitor, or 0.
+ */
 uint64_t host_watch_step(struct host_watch *w, const struct host_answers *s, uint32_t self,
 			 unsigned nop_interval, uint64_t now);
 /* The host has no session, or this gateway has missed what its sessions did. */
