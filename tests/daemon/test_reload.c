@@ -468,6 +468,7 @@ static json_t *seen_by(struct wire *w)
 		uint8_t cdb[16];
 	} looks[] = {
 		{ "REPORT LUNS", { 0xa0, [8] = 0x10 } },
+		{ "TEST UNIT READY", { 0 } },
 		{ "INQUIRY", { 0x12, [3] = 0x10 } },
 		{ "INQUIRY 83h", { 0x12, 1, 0x83, 0x10 } },
 		{ "READ CAPACITY", { 0x9e, 0x10, [12] = 0x10 } },
@@ -482,6 +483,9 @@ static json_t *seen_by(struct wire *w)
 
 		for (unsigned i = 0; i < sizeof(looks) / sizeof(looks[0]); i++)
 			see(o, w, lun, looks[i].what, looks[i].cdb);
+		/* An offline LUN tells its size only to a device that is not new. */
+		if (strstr(json_string_value(json_object_get(o, "TEST UNIT READY")), " 2/0403 "))
+			json_object_del(o, "READ CAPACITY");
 		json_array_append_new(all, o);
 	}
 	return all;

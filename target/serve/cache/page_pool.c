@@ -214,7 +214,7 @@ static bool read_piece(struct walk *w, uint8_t *to, enum page_use use)
 #ifndef __SANITIZE_THREAD__ /* which has no fences, and cannot see the kernel either */
 	atomic_thread_fence(memory_order_acquire);
 #endif
-	if (sectors_of(w) & ~check_page(w))
+	if (sectors_of(w) & ~check_page(w) || !w->page)
 		return false;
 	if (use == PAGE_REUSED && w->page->uses < USES_MAX)
 		w->page->uses++;

@@ -110,13 +110,13 @@ static void set_on(struct read_cache *rc, bool on)
 
 /* ---- units in the backend -------------------------------------------------------------------- */
 
-/* With the lock. `by` is not stopped from filling. */
-static void invalidate(struct read_cache *rc, struct span range, const struct cache_unit *by)
+/* With the lock. */
+static void invalidate(struct read_cache *rc, struct span range)
 {
 	struct cache_unit *u;
 
 	cds_list_for_each_entry(u, &rc->units, link)
-		if (u != by && span_meets(&u->range, &range))
+		if (span_meets(&u->range, &range))
 			u->fills = false;
 	if (rc->pages)
 		page_pool_drop(rc->pages, range);
@@ -134,10 +134,10 @@ void cache_track(struct read_cache *rc, struct lu_cmd *c, bool fills)
 	cds_list_for_each_entry(other, &rc->units, link)
 		if (other->changes && span_meets(&other->range, &u->range))
 			u->fills = false;
+	if (u->changes)
+		invalidate(rc, u->range);
 	cds_list_add_tail(&u->link, &rc->units);
 	c->cache_role = CACHE_IN_DRIVE;
-	if (u->changes)
-		invalidate(rc, u->range, u);
 }
 
 struct cache_unit *cache_find_read(const struct read_cache *rc, uint64_t off)
@@ -209,7 +209,7 @@ void read_cache_end_unit(struct lu_cmd *c)
 	if (is_failure(&c->io))
 		suspend(rc);
 	else
-		invalidate(rc, range_of(c), NULL);
+		invalidate(rc, range_of(c));
 	pthread_mutex_unlock(&rc->lock);
 }
 

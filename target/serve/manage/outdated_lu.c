@@ -403,6 +403,7 @@ static void read_lists(void *)
 	while (!cds_list_empty(&standby_reads)) {
 		struct standby_read *rd =
 			cds_list_first_entry(&standby_reads, struct standby_read, link);
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): a freed one has been unlinked */
 		int err = rd->r->epoch == rd->epoch ? 0 : -ESTALE;
 
 		pthread_mutex_unlock(&outdated_lock);
