@@ -17,7 +17,8 @@ class Secrets(InitTest):
     def test_no_command_opens_the_server(self):
         self.text("host", "add", "plain", f"initiators={IQN}:plain")
         for command in (f"target add {IQN}:new networks=127.0.0.0/8", f"target add {IQN}:new initiators={IQN}:x",
-                        f"target add {IQN}:new hosts=a,plain", "lun map vms plain", "initiator allow data plain", f"initiator allow data {IQN}:x*"):
+                        f"target add {IQN}:new hosts=a,plain", "lun map vms plain", "initiator allow data plain",
+                        f"initiator allow data {IQN}:x*"):
             with self.subTest(command):
                 self.assertIn("would be open without a CHAP secret", self.refused(1, "needs_force", *command.split()))
 
