@@ -61,7 +61,8 @@ def environment(job, build):
         "PR_SEED": "3355513987",
         "WIRE_SLOW": "1" if job.build == "plain" else "5",
     }
-    env.update(os.environ, B=directory, HF_BUILD=directory)
+    # On a busy machine any disk can seem slow, so a read cache would begin by chance. Its own tests remove this variable.
+    env.update(os.environ, B=directory, HF_BUILD=directory, HOLDFAST_NO_READ_CACHE="1")
     # Jobs that call make must not take the options and variables of the make that runs this.
     for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "ONLY", "SINCE", "TIER", "ONCE", "OPTIMISED"):
         env.pop(name, None)

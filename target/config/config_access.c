@@ -133,7 +133,7 @@ void config_imply_hosts(struct config *c)
 {
 	const unsigned ntargets = any_host_has_secret(c) ? c->ntargets : 0;
 
-	for (struct config_target *t = c->targets; t < c->targets + ntargets; t++) {
+	for (struct config_target *t = c->targets; t && t < c->targets + ntargets; t++) {
 		if (config_has_acl(t) || t->nnetworks || t->auth.user[0])
 			continue;
 		t->implied_hosts = true;

@@ -21,6 +21,7 @@ from busy_drives import Server, Tgtd  # noqa: E402
 from command import IQN, ISCSI_PORT, PROGRAMS, TARGET, CommandTest, main  # noqa: E402
 from model_drive import Model, ModelDrive  # noqa: E402
 
+os.environ.pop("HOLDFAST_NO_READ_CACHE", None)
 PREVIOUS_COMMIT, PAGE, BYTES_MAX = "eec9be28", 4096, 1024 * M
 FOUR_DISKS = Model(4, 0.004, 150 * 10 ** 6, stripe=256 << 10, ncq=32)
 ARRAYS = {"four disks": FOUR_DISKS, "protected cache": FOUR_DISKS._replace(cache=1024)}

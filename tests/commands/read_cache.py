@@ -13,6 +13,7 @@ from command import IQN, ISCSI_PORT, TARGET, CommandTest, main, soon
 sys.path.append("tests/bench")
 from model_drive import AT_ONCE, Model, ModelDrive  # noqa: E402
 
+os.environ.pop("HOLDFAST_NO_READ_CACHE", None)
 SIZE, BYTES, HOT = 64 * M, 8192, 63 * M
 KEYS = {"disk": "", "direct": ", direct: on", "image": ", readonly: on"}
 

@@ -146,7 +146,7 @@ void outdated_renew_path(struct outdated_record *r, const char *target, const st
 		r->dirty |= outdated_list_drop_path(&r->list, path);
 		return;
 	}
-	for (const struct outdated_device *d = r->list.v; d < r->list.v + r->list.n; d++)
+	for (const struct outdated_device *d = r->list.v; d && d < r->list.v + r->list.n; d++)
 		if (strcmp(d->nexus.initiator, path->initiator) != 0)
 			n.failed |= !outdated_list_add(&n.list, d);
 	n.failed |= n.list.n == r->list.n; /* the host is not listed */

@@ -33,7 +33,8 @@ static void add_attached(void *attached, const struct host_luns *h)
 	bool has_disk = false;
 
 	pthread_mutex_lock(&outdated_lock);
-	for (const uint64_t *disk = h->disks; h->attached && disk < h->disks + h->ndisks; disk++)
+	for (const uint64_t *disk = h->disks; h->attached && disk && disk < h->disks + h->ndisks;
+	     disk++)
 		has_disk |= *disk == a->r->disk || (*disk && outdated_record_was(a->r, *disk));
 	pthread_mutex_unlock(&outdated_lock);
 	if (!has_disk || outdated_list_has_all_paths(&a->hosts, h->initiator))
@@ -103,8 +104,8 @@ static int change_list(struct outdated_list *l, const struct list_change *c, boo
 {
 	const struct outdated_admission *a = &c->admission;
 
-	for (const struct outdated_device *d = c->outdated.v; d < c->outdated.v + c->outdated.n;
-	     d++) {
+	for (const struct outdated_device *d = c->outdated.v;
+	     d && d < c->outdated.v + c->outdated.n; d++) {
 		if (d->all_paths)
 			outdated_list_drop_host(l, d->nexus.initiator);
 		*changed = true;

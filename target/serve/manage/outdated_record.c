@@ -61,7 +61,7 @@ bool outdated_record_was(const struct outdated_record *r, uint64_t disk)
 
 void outdated_record_defer(struct outdated_record *r, const struct nexus *path, bool after_logout)
 {
-	for (struct outdated_device *d = r->deferred.v; d < r->deferred.v + r->deferred.n; d++)
+	for (struct outdated_device *d = r->deferred.v; d && d < r->deferred.v + r->deferred.n; d++)
 		if (nexus_eq(&d->nexus, path)) {
 			d->all_paths |= after_logout;
 			return;

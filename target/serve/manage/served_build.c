@@ -300,7 +300,8 @@ void daemon_serve(struct served *s)
 		__atomic_store_n(&n->map, s->maps[i], __ATOMIC_RELEASE);
 	}
 	buf_budget_with(config_buffers(s->cfg, daemon_state.memory), config_buffers(s->cfg, 0));
-	page_pool_set_size(daemon_state.memory / READ_CACHE_SHARE);
+	if (!getenv("HOLDFAST_NO_READ_CACHE"))
+		page_pool_set_size(daemon_state.memory / READ_CACHE_SHARE);
 	serve_limits(s);
 	serve_settings(s);
 	__atomic_store_n(&daemon_state.served, s, __ATOMIC_RELEASE);
