@@ -244,9 +244,10 @@ cost_measure() {
 		other_toolchain=yes
 		[ $mode = check ] && skip "comparison of instructions: the baseline is for $known, but this machine has $(cost_toolchain)"
 	fi
+	# Under valgrind, the daemon would take any drive for a slow one.
 	if ! command -v valgrind >/dev/null; then
 		skip "instructions: no valgrind"
-	elif cost_up instructions epoll $((port + 1)) valgrind --tool=callgrind --toggle-collect=reactor_run --callgrind-out-file="$work/callgrind"; then
+	elif HOLDFAST_NO_READ_CACHE=1 cost_up instructions epoll $((port + 1)) valgrind --tool=callgrind --toggle-collect=reactor_run --callgrind-out-file="$work/callgrind"; then
 		cost_rows_do instructions count_instructions instructions
 		gate_judge
 		tracking_judge instructions
