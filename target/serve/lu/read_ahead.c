@@ -99,16 +99,6 @@ static struct read_ahead *read_ahead_new(struct read_cache *rc, struct lu_view *
 	return a;
 }
 
-static bool is_being_changed(const struct read_cache *rc, struct span range)
-{
-	const struct cache_unit *u;
-
-	cds_list_for_each_entry(u, &rc->units, link)
-		if (u->changes && span_meets(&u->range, &range))
-			return true;
-	return false;
-}
-
 struct read_ahead *read_ahead_of(struct read_cache *rc, struct lu_view *p, struct stream *s)
 {
 	const struct lu_value *v = &p->value->v;
@@ -122,7 +112,7 @@ struct read_ahead *read_ahead_of(struct read_cache *rc, struct lu_view *p, struc
 		return NULL;
 	range.off = page_pool_find(rc->pages, (struct span){ s->ahead, end - s->ahead });
 	range.len = end - range.off;
-	if (range.len && !cache_find_read(rc, range.off) && !is_being_changed(rc, range)) {
+	if (range.len && !cache_find_read(rc, range.off) && !cache_is_changing(rc, range)) {
 		a = read_ahead_new(rc, p, range, true);
 		if (!a)
 			return NULL;

@@ -122,18 +122,27 @@ static void invalidate(struct read_cache *rc, struct span range)
 		page_pool_drop(rc->pages, range);
 }
 
+bool cache_is_changing(const struct read_cache *rc, struct span range)
+{
+	const struct cache_unit *u;
+
+	cds_list_for_each_entry(u, &rc->units, link)
+		if (u->changes && span_meets(&u->range, &range))
+			return true;
+	return false;
+}
+
 void cache_track(struct read_cache *rc, struct lu_cmd *c, bool fills)
 {
-	struct cache_unit *u = &c->cache, *other;
+	struct cache_unit *u = &c->cache;
 
 	*u = (struct cache_unit){ .range = range_of(c),
 				  .began_ns = reactor_now(),
 				  .changes = io_changes_medium(c->io.op),
 				  .fills = fills && rc->pages };
 	CDS_INIT_LIST_HEAD(&u->waiters);
-	cds_list_for_each_entry(other, &rc->units, link)
-		if (other->changes && span_meets(&other->range, &u->range))
-			u->fills = false;
+	if (cache_is_changing(rc, u->range))
+		u->fills = false;
 	if (u->changes)
 		invalidate(rc, u->range);
 	cds_list_add_tail(&u->link, &rc->units);

@@ -23,6 +23,8 @@ struct read_cache {
 
 /* ---- read_cache.c ---------------------------------------------------------------------------- */
 
+/* With the lock. Whether a change in the backend overlaps the range. */
+bool cache_is_changing(const struct read_cache *rc, struct span range);
 /* With the lock. c->io is about to go to the backend. */
 void cache_track(struct read_cache *rc, struct lu_cmd *c, bool fills);
 /* With the lock. A unit in the backend whose data is going to enter the cache at off; or NULL. */
