@@ -367,6 +367,37 @@ class SlowStop(Disks):
         self.check_stop()
 
 
+class OwnFlush(CommandTest):
+    """After a host's flush the daemon flushes once more, before it forgets the writers."""
+
+    def configuration(self):
+        self.hangs = self.dir / "hangs"
+        return super().configuration().replace("name: disk,", f'name: disk, filters: "fault:op=flush,hang,first=2,count=1,while={self.hangs}",')
+
+    def test_a_stop_waits_for_it(self):
+        host = self.hosts()
+        self.assertRegex(host.tell("login", TARGET, TARGET.replace(":kvm", ":a")), "^open")
+        host.ask(0, {"lun": 0}, TEST_UNIT_READY)
+        self.assertEqual(host.tell("fill", 0, 0, 0, 4096, 1), "status 00")
+        self.hangs.touch()
+
+        def second_flush_hangs():
+            """A host's flush starts the daemon's own only once the host is among the writers."""
+            time.sleep(0.3)
+            if "event=fault" in self.daemon.text():
+                return True
+            host.tell("sync", 0, 0, "&")
+            return False
+        soon(second_flush_hangs)
+        host.tell("drop", 0)
+        self.daemon.process.send_signal(signal.SIGINT)
+        time.sleep(1)
+        self.assertIsNone(self.daemon.process.poll())
+        self.hangs.unlink()
+        process, self.daemon.process = self.daemon.process, None
+        self.assertEqual(process.wait(HANG_S), 0)
+
+
 class WriteBehind(Disks):
     KEYS = {"behind": "direct: off"}
 

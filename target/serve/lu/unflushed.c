@@ -362,13 +362,23 @@ void unflushed_inherit(struct lu *lu, const char *state_dir, struct unflushed_ha
 	unflushed_start(u, h->looking);
 }
 
+bool unflushed_end_flushes(struct lu *lu)
+{
+	struct unflushed *u = lu->unflushed;
+
+	if (!u)
+		return false;
+	timer_cancel(&u->timer);
+	u->stopped = true;
+	return u->flush.pending;
+}
+
 static void stop_here(struct msg *m)
 {
 	struct ask *a = caa_container_of(m, struct ask, msg);
 	struct unflushed *u = a->u;
 
-	timer_cancel(&u->timer);
-	u->stopped = true;
+	(void)unflushed_end_flushes(u->lu);
 	if (a->good && u->list.n) {
 		pthread_mutex_lock(&u->lock);
 		writers_flushed(&u->list);

@@ -63,6 +63,8 @@ struct backend_sync unflushed_sample(struct lu *lu, unsigned late_ms);
 /* Whether the file has that record, or is about to get it. Any thread. */
 bool unflushed_unconfirmed(const struct lu *lu);
 
+/* Begins no more flushes of its own. Returns whether one is still running. On the LU's home. */
+bool unflushed_end_flushes(struct lu *lu);
 /* The daemon stops. flushed: all written data is on the medium. rcall_flush() has to follow. */
 void unflushed_stop(struct lu *lu, bool flushed);
 /* Whether its files or the disk are being written. On the LU's home. */
