@@ -214,6 +214,34 @@ class Sessions(ClusterTest):
         self.check_stays_for_a_while(ticks=10)
         self.pass_time_until(lambda: self.owners() == {"gw2"})
 
+    def lose_only_host_and_get_visitor(self) -> None:
+        self.shorten_the_wait_for_stranded_hosts()
+        gone, = self.login("a", self.owner)
+        self.await_hosts(1, 0)
+        self.initiators.tell("drop", gone)
+        self.login("b", self.standby)
+        self.await_hosts(0, 1)
+
+    def test_a_lun_waits_for_its_absent_host(self) -> None:
+        self.lose_only_host_and_get_visitor()
+        self.check_stays_for_a_while(ticks=40)
+
+    def test_a_lun_does_not_wait_for_a_host_that_cannot_see_it(self) -> None:
+        self.add_lun(self.owner, "other")
+        self.owner.text("lun", "unmap", "--force", "disk", "a")
+        self.lose_only_host_and_get_visitor()
+        self.pass_time_until(lambda: self.standby.luns()["disk"]["state"] == "ready")
+
+    def test_a_lun_follows_a_host_that_gives_up_its_key_at_the_owner(self) -> None:
+        """No session changes meanwhile."""
+        self.shorten_the_wait_for_stranded_hosts()
+        here, there = self.login("a", self.owner, self.standby)
+        self.reserve_for(there, here)
+        self.await_hosts(1, 1)
+        self.check_stays_for_a_while()
+        self.assertEqual(self.initiators.tell("register", here, 0, 0), "status 00")
+        self.pass_time_until(lambda: self.owners() == {"gw2"})
+
     def test_a_lun_returns_to_a_host_that_its_move_has_locked_out(self) -> None:
         def locked_out() -> list[tuple[str, str]]:
             problems = self.standby.request(cmd="problem list")["problems"]

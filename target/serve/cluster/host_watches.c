@@ -85,13 +85,13 @@ uint64_t host_watches_sweep(uint64_t now)
 	return first;
 }
 
-bool host_watches_has_absent(const char *target)
+void host_watches_each_absent(const char *target, void (*visit)(void *arg, const char *initiator),
+			      void *arg)
 {
 	const size_t len = strlen(target);
 
 	for (const struct known_host *e = entries; e; e = e->next)
 		if (e->watch.state == HOST_ABSENT && !strncmp(e->key, target, len) &&
 		    e->key[len] == ' ')
-			return true;
-	return false;
+			visit(arg, e->key + len + 1);
 }

@@ -13,7 +13,8 @@ struct host_watch *host_watches_get(const char *target, const char *initiator);
  * first absent host will be forgotten, or UINT64_MAX.
  */
 uint64_t host_watches_sweep(uint64_t now);
-/* After a sweep: whether a host that was here answers nowhere, and may return. */
-bool host_watches_has_absent(const char *target);
+/* After a sweep: visits the hosts that were here, answer nowhere, and may return. */
+void host_watches_each_absent(const char *target, void (*visit)(void *arg, const char *initiator),
+			      void *arg);
 
 #endif
