@@ -242,7 +242,7 @@ CASE(hung_read_ahead_delays_a_host_only_briefly)
 {
 	start();
 	expect_answer("a read", send_read(host, 0, hang_read_ahead(), BLOCKS), SAM_GOOD,
-		      READ_CACHE_PATIENCE_MS * MS);
+		      READ_CACHE_WAIT_MS * MS);
 	disk_release_oldest(0);
 }
 
@@ -283,7 +283,7 @@ CASE(aborted_read_does_not_go_on_to_the_disk)
 	sim_run_on(JITTER);
 	disk_hold(0, READS);
 	client_tmf(host, ABORT_TASK, 0, r);
-	sim_run_on(2 * READ_CACHE_PATIENCE_MS * MS);
+	sim_run_on(2 * READ_CACHE_WAIT_MS * MS);
 	EXPECT(units_in_disk() == 1);
 	disk_hold(0, 0);
 }

@@ -23,9 +23,9 @@ struct cache_unit {
 	struct span range;
 	uint64_t began_ns;
 	bool changes;
-	bool fills;	       /* its data enters the cache; an overlapping change clears this */
-	uint8_t use;	       /* of a read: enum page_use */
-	struct timer patience; /* of a waiter */
+	bool fills;	      /* its data enters the cache; an overlapping change clears this */
+	uint8_t use;	      /* of a read: enum page_use */
+	struct timer timeout; /* of a waiter */
 };
 
 #endif

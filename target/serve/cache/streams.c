@@ -5,8 +5,8 @@
 #include "target/runtime/base/min.h"
 
 enum {
-	NEAR = 64
-	       << 10, /* plus two commands: so far the commands of a stream may be out of order */
+	/* Plus two commands: so far the commands of a stream may be out of order. */
+	NEAR = 64 << 10,
 	READ_AHEAD_MIN = 128 << 10,
 	GAP_SHARE = 4,
 	RECENT = 16 << 20,   /* bytes of a stream in which its gaps count */

@@ -308,10 +308,10 @@ static void waiter_continue(struct lu_cmd *c, bool may_wait)
 {
 	struct lu_view *p = c->gate->view;
 	struct read_cache *rc = cache_of(p->lu);
-	struct timer *patience = &c->cache.patience;
+	struct timer *timeout = &c->cache.timeout;
 	enum lookup result;
 
-	timer_cancel(patience);
+	timer_cancel(timeout);
 	if (c->dead) { /* nobody gets its data */
 		c->io.result = 0;
 		c->io.done(&c->io);
@@ -321,8 +321,7 @@ static void waiter_continue(struct lu_cmd *c, bool may_wait)
 	result = look_up(rc, c, may_wait);
 	pthread_mutex_unlock(&rc->lock);
 	if (result == LOOKUP_WAITS) {
-		timer_arm(patience,
-			  READ_CACHE_PATIENCE_MS - (reactor_now() - c->submitted_ns) / MS);
+		timer_arm(timeout, READ_CACHE_WAIT_MS - (reactor_now() - c->submitted_ns) / MS);
 	} else if (result == LOOKUP_HIT) {
 		c->io.done(&c->io);
 	} else {
@@ -336,13 +335,13 @@ static void waiter_woken(struct msg *m)
 {
 	struct lu_cmd *c = caa_container_of(m, struct lu_cmd, io.msg);
 
-	waiter_continue(c, reactor_now() < c->submitted_ns + READ_CACHE_PATIENCE_MS * MS);
+	waiter_continue(c, reactor_now() < c->submitted_ns + READ_CACHE_WAIT_MS * MS);
 }
 
 /* The other read may hang at blocks that this one does not need. */
 static void waiter_gives_up(struct timer *t)
 {
-	struct lu_cmd *c = caa_container_of(t, struct lu_cmd, cache.patience);
+	struct lu_cmd *c = caa_container_of(t, struct lu_cmd, cache.timeout);
 	struct read_cache *rc = cache_of(c->gate->view->lu);
 	bool is_woken;
 
@@ -398,7 +397,7 @@ static bool submit_read(struct read_cache *rc, struct lu_cmd *c)
 
 	pthread_mutex_lock(&rc->lock);
 	s = streams_note(&rc->reads, range_of(c));
-	c->cache = (struct cache_unit){ .use = use_in(s), .patience.fn = waiter_gives_up };
+	c->cache = (struct cache_unit){ .use = use_in(s), .timeout.fn = waiter_gives_up };
 	result = look_up(rc, c, true);
 	ahead = follow_up(rc, c, s, result);
 	pthread_mutex_unlock(&rc->lock);
@@ -406,7 +405,7 @@ static bool submit_read(struct read_cache *rc, struct lu_cmd *c)
 	if (result == LOOKUP_MISS) {
 		ended = backend_submit(p->be, &c->io);
 	} else if (result == LOOKUP_WAITS) {
-		timer_arm(&c->cache.patience, READ_CACHE_PATIENCE_MS);
+		timer_arm(&c->cache.timeout, READ_CACHE_WAIT_MS);
 	} else if (!ended) {
 		c->io.msg.fn = hit_ended;
 		reactor_send(p->reactor, &c->io.msg);

@@ -28,7 +28,7 @@ enum {
 	READ_CACHE_PROBE_MS = 1000,
 	READ_CACHE_HUNG_MS = 5000, /* also how long a success counts */
 	READ_CACHE_SUSPENSION_MS = 30000,
-	READ_CACHE_PATIENCE_MS = 1000, /* so long a read waits for another one's data */
+	READ_CACHE_WAIT_MS = 1000, /* so long a read waits for another one's data */
 };
 
 static inline bool read_cache_is_on(const struct lu_view *p)

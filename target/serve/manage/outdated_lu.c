@@ -33,9 +33,9 @@ static void add_attached(void *attached, const struct host_luns *h)
 	bool has_disk = false;
 
 	pthread_mutex_lock(&outdated_lock);
-	for (const uint64_t *disk = h->disks; h->attached && disk && disk < h->disks + h->ndisks;
-	     disk++)
-		has_disk |= *disk == a->r->disk || (*disk && outdated_record_was(a->r, *disk));
+	for (unsigned i = 0; h->attached && i < h->ndisks; i++)
+		has_disk |= h->disks[i] == a->r->disk ||
+			    (h->disks[i] && outdated_record_was(a->r, h->disks[i]));
 	pthread_mutex_unlock(&outdated_lock);
 	if (!has_disk || outdated_list_has_all_paths(&a->hosts, h->initiator))
 		return;
@@ -91,10 +91,10 @@ struct list_change {
 	struct outdated_admission admission; /* applied afterwards; `admitted` may be NULL */
 };
 
-static bool is_admitted(const struct outdated_admission *a, const char *initiator)
+bool outdated_admits(const struct outdated_list *hosts, const char *initiator)
 {
-	for (unsigned i = 0; a->hosts && i < a->hosts->n; i++)
-		if (name_match(a->hosts->v[i].nexus.initiator, initiator))
+	for (unsigned i = 0; hosts && i < hosts->n; i++)
+		if (name_match(hosts->v[i].nexus.initiator, initiator))
 			return true;
 	return false;
 }
@@ -104,8 +104,9 @@ static int change_list(struct outdated_list *l, const struct list_change *c, boo
 {
 	const struct outdated_admission *a = &c->admission;
 
-	for (const struct outdated_device *d = c->outdated.v;
-	     d && d < c->outdated.v + c->outdated.n; d++) {
+	for (unsigned i = 0; i < c->outdated.n; i++) {
+		const struct outdated_device *d = &c->outdated.v[i];
+
 		if (d->all_paths)
 			outdated_list_drop_host(l, d->nexus.initiator);
 		*changed = true;
@@ -113,7 +114,7 @@ static int change_list(struct outdated_list *l, const struct list_change *c, boo
 			return -ENOMEM;
 	}
 	for (unsigned i = l->n; i--;) {
-		if (!is_admitted(a, l->v[i].nexus.initiator))
+		if (!outdated_admits(a->hosts, l->v[i].nexus.initiator))
 			continue;
 		if (a->admitted && l->v[i].all_paths)
 			a->admitted(a->arg, l->v[i].nexus.initiator);
@@ -133,23 +134,9 @@ static int change_record(struct outdated_record *r, const struct list_change *c)
 	return err;
 }
 
-static int change_file(const struct outdated_place *p, const struct list_change *c)
-{
-	struct outdated_list list;
-	bool changed = false;
-	int err = outdated_list_load(p, &list);
-
-	if (err == -EBADMSG) /* its gateway lists all hosts when it reads that */
-		return 0;
-	err = err ?: change_list(&list, c, &changed);
-	if (!err && changed)
-		err = outdated_list_store(p, &list);
-	free(list.v);
-	return err;
-}
-
-/* own: our list. The others read theirs in each epoch, and before they take over. */
-static int change_other_gateways(const struct outdated_place *own, const struct list_change *c)
+/* Visits the lists of all gateways but own->gateway, until that fails. A single server has none. */
+static int each_other_list(const struct outdated_place *own,
+			   int (*visit)(const struct outdated_place *p, void *arg), void *arg)
 {
 	struct cluster_member members[MEMBERS_MAX];
 	const unsigned n = own->gateway ? cluster_members(members) : 0;
@@ -159,42 +146,48 @@ static int change_other_gateways(const struct outdated_place *own, const struct 
 	for (unsigned i = 0; i < n && !err; i++) {
 		place.gateway = members[i].g.name;
 		if (strcmp(place.gateway, own->gateway) != 0)
-			err = change_file(&place, c);
+			err = visit(&place, arg);
 	}
 	cluster_members_free(members, n);
 	return err;
 }
 
-static void drop_renewed_windows(struct outdated_record *r, const struct outdated_list *other)
+/* Another gateway reads its list in each epoch, and before it takes over. */
+static int change_file(const struct outdated_place *p, void *change)
 {
+	struct outdated_list list;
+	bool changed = false;
+	int err = outdated_list_load(p, &list);
+
+	if (err == -EBADMSG) /* its gateway lists all hosts when it reads that */
+		return 0;
+	err = err ?: change_list(&list, change, &changed);
+	if (!err && changed)
+		err = outdated_list_store(p, &list);
+	free(list.v);
+	return err;
+}
+
+/* Windows has one device for all paths, so only one gateway has seen it being created. */
+static int drop_renewed_windows(const struct outdated_place *p, void *record)
+{
+	struct outdated_record *r = record;
+	struct outdated_list other;
+
+	if (outdated_list_load(p, &other))
+		return 0;
 	pthread_mutex_lock(&outdated_lock);
 	for (unsigned i = r->list.n; i--;) {
 		const char *host = r->list.v[i].nexus.initiator;
 
-		if (initiator_is_windows(host) && !outdated_list_has_all_paths(other, host)) {
+		if (initiator_is_windows(host) && !outdated_list_has_all_paths(&other, host)) {
 			r->list.v[i] = r->list.v[--r->list.n];
 			r->dirty = true;
 		}
 	}
 	pthread_mutex_unlock(&outdated_lock);
-}
-
-/* Windows has one device for all paths, so only one gateway has seen it being created. */
-static void learn_from_other_gateways(struct outdated_record *r, const struct outdated_place *own)
-{
-	struct cluster_member members[MEMBERS_MAX];
-	const unsigned n = own->gateway && outdated_any(r->disk) ? cluster_members(members) : 0;
-	struct outdated_place place = *own;
-	struct outdated_list other;
-
-	for (unsigned i = 0; i < n; i++) {
-		place.gateway = members[i].g.name;
-		if (!strcmp(place.gateway, own->gateway) || outdated_list_load(&place, &other))
-			continue;
-		drop_renewed_windows(r, &other);
-		free(other.v);
-	}
-	cluster_members_free(members, n);
+	free(other.v);
+	return 0;
 }
 
 /* ---- opening a LU ---------------------------------------------------------------------------- */
@@ -255,7 +248,7 @@ static int apply_record(struct outdated_record *r, const char *target, uint64_t 
 }
 
 /* What has happened while the LU was closed. */
-struct news {
+struct pending_changes {
 	bool replaced;
 	bool has_common, has_admitted; /* these files exist */
 	struct outdated_list admitted;
@@ -268,7 +261,8 @@ static struct outdated_place common_place(const struct outdated_lu *l)
 	return (struct outdated_place){ l->place.dir, l->place.uuid, l->place.image };
 }
 
-static int read_news(const struct outdated_record *r, const struct outdated_lu *l, struct news *n)
+static int read_pending(const struct outdated_record *r, const struct outdated_lu *l,
+			struct pending_changes *n)
 {
 	const struct outdated_place common = common_place(l);
 	int err = replaced_lookup(&l->place);
@@ -293,7 +287,7 @@ static int read_news(const struct outdated_record *r, const struct outdated_lu *
 }
 
 /* The admissions go last, because a repetition would list their hosts again. */
-static int forget_news(const struct outdated_lu *l, const struct news *n)
+static int forget_pending(const struct outdated_lu *l, const struct pending_changes *n)
 {
 	const struct outdated_place common = common_place(l);
 	const struct outdated_list none = { 0 };
@@ -325,16 +319,16 @@ static struct outdated_record *own_record(uint64_t disk, bool loaded)
 int outdated_open(const struct outdated_lu *l)
 {
 	struct outdated_record *r = own_record(l->disk, false);
-	struct news n = { 0 };
+	struct pending_changes n = { 0 };
 	int err = r ? load_record(r, l, 0) : -ENOMEM;
 
-	if (!err)
-		learn_from_other_gateways(r, &l->place);
-	err = err ?: read_news(r, l, &n) ?: change_record(r, &n.change);
+	if (!err && outdated_any(l->disk))
+		err = each_other_list(&l->place, drop_renewed_windows, r);
+	err = err ?: read_pending(r, l, &n) ?: change_record(r, &n.change);
 	if (!err && (n.change.outdated.n || n.admitted.n))
-		err = change_other_gateways(&l->place, &n.change);
+		err = each_other_list(&l->place, change_file, &n.change);
 	/* Deferred devices are applied last, so that a failed attempt does not use them up. */
-	err = err ?: outdated_record_store(r) ?: forget_news(l, &n);
+	err = err ?: outdated_record_store(r) ?: forget_pending(l, &n);
 	err = err ?: apply_record(r, l->target, 0);
 	free(n.admitted.v);
 	free(n.change.outdated.v);
@@ -459,7 +453,7 @@ void outdated_stand_by(const struct outdated_lu *l, uint64_t epoch)
 static bool admit_user(void *change, const char *initiator)
 {
 	const struct outdated_admission *a = &((const struct list_change *)change)->admission;
-	const bool admitted = is_admitted(a, initiator);
+	const bool admitted = outdated_admits(a->hosts, initiator);
 
 	if (admitted && a->admitted)
 		a->admitted(a->arg, initiator);
@@ -482,10 +476,10 @@ int outdated_admit(const struct lu *lu, const struct outdated_admission *a)
 		err = outdated_record_store(r);
 	if (err || !lu->share || backend_busy(lu->be))
 		return err;
-	return change_other_gateways(&(struct outdated_place){ .dir = opening_state(lu->opening),
-							       .uuid = lu_known(lu)->uuid,
-							       .gateway = cluster_name() },
-				     &change);
+	return each_other_list(&(struct outdated_place){ .dir = opening_state(lu->opening),
+							 .uuid = lu_known(lu)->uuid,
+							 .gateway = cluster_name() },
+			       change_file, &change);
 }
 
 int outdated_admit_later(const struct outdated_place *p, const struct outdated_list *hosts)

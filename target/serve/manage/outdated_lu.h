@@ -40,6 +40,8 @@ struct outdated_admission {
 	void (*admitted)(void *arg, const char *initiator);
 	void *arg;
 };
+/* Whether such hosts, which may be NULL, include this one. Does not block. */
+bool outdated_admits(const struct outdated_list *hosts, const char *initiator);
 /*
  * For a LU that is served, here or by another gateway. The owner also changes the lists of the
  * other gateways. Changed numbers need host_luns_renew() before.

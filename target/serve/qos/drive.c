@@ -120,8 +120,8 @@ static bool has_waited_long(const struct drive *d, const struct drive_flow *f)
 	return f->deep_ns && f->deep_ns >= d->slow_since_ns;
 }
 
-/* A slow request's penalty comes late. Without a deposit, hits would meanwhile admit ever more. */
-static uint64_t deposit_of(const struct drive *d, const struct drive_flow *f, uint64_t cost)
+/* A slow request's penalty comes late. Unless it is reserved, hits meanwhile admit ever more. */
+static uint64_t reserved_for(const struct drive *d, const struct drive_flow *f, uint64_t cost)
 {
 	return has_waited_long(d, f) ? DEEP_PENALTY * cost : cost;
 }
@@ -130,7 +130,8 @@ static void update_allowance(const struct drive *d, struct drive_flow *f,
 			     const struct drive_request *r, uint64_t now)
 {
 	const uint64_t quick_ns = max_u64(WINDOW_QUICK_NS, d->peak_ns / QUICK_OF_PEAK);
-	const uint64_t most = deposit_of(d, f, 2 * f->wanted + (uint64_t)ALLOWANCE_SPARE * r->cost);
+	const uint64_t most =
+		reserved_for(d, f, 2 * f->wanted + (uint64_t)ALLOWANCE_SPARE * r->cost);
 	const uint64_t penalty = has_waited_long(d, f) ? DEEP_PENALTY : SLOW_PENALTY;
 
 	f->allowance = is_slow_lately(d, now) ? allowance_of(d, f) : 0;
@@ -150,7 +151,7 @@ static bool has_room(const struct drive *d, const struct drive_flow *f, uint32_t
 	/* A share of 1.5 requests is 1 and 2 in turn, so that the shares add up to the window. */
 	const double fraction = (double)(f->dice % DICE_SIDES) / DICE_SIDES;
 
-	if (!counted || !d->window.size || deposit_of(d, f, counted) <= allowance_of(d, f))
+	if (!counted || !d->window.size || reserved_for(d, f, counted) <= allowance_of(d, f))
 		return true;
 	if (!others_wait && d->running + cost <= d->window.size)
 		return true;
