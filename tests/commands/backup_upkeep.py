@@ -408,8 +408,9 @@ class MinimumAge(WithVersion):
         self.set_time(self.now + 400 * DAY)
         self.backup()
         second = self.newest
-        self.age(second, 6)
-        self.fails("until the next version is 1w old", "backup", "delete", "--force", "job", f"disk@{self.first}")
+        for days in -1, 6:  # a clock may have been set back
+            self.age(second, days)
+            self.fails("until the next version is 1w old", "backup", "delete", "--force", "job", f"disk@{self.first}")
         self.text("status", "--check")
         self.age(second, 8)
         self.backup()

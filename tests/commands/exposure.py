@@ -58,6 +58,11 @@ class Secrets(InitTest):
         self.assertEqual(self.login_status("a", "a", secret), "open")
         self.assertIn(DATA, self.text("host", "script", "a"))
 
+    def test_a_target_with_a_secret_of_its_own_needs_no_hosts(self):
+        self.replace_acl("auth: {user: shared, secret: twelve-bytes-or-more}")
+        self.incidents_of_restart()
+        self.assertEqual(self.login_status("stranger", "shared", "twelve-bytes-or-more"), "open")
+
     def test_the_first_secret_locks_no_host_out(self):
         self.config.write_text(re.sub(r"(?ms)^hosts:.*", f"""\
 hosts: [{{name: a, initiators: ["{IQN}:a"]}}, {{name: b, initiators: ["{IQN}:b"]}}]
@@ -197,6 +202,15 @@ class Images(CommandTest):
     def test_an_import_keeps_what_was_served_raw(self):
         (self.dir / "targets.conf").write_text(f"<target {IQN}:old>\nbacking-store {self.image('vm')}\n</target>\n")
         self.assertIn("format: raw", self.bare("import", "tgt", "targets.conf").out)
+
+    def test_a_disk_with_a_header_outlives_its_state(self):
+        """Its mark shows that hosts have had it."""
+        self.assertTrue(self.daemon.kill())
+        with open(self.dir / "disk.img", "r+b") as disk:
+            disk.write(HEADERS["qcow2"])
+        shutil.rmtree(self.dir / "state")
+        self.start_daemon()
+        self.assert_served("disk")
 
     def test_a_header_that_a_host_has_written(self):
         self.assertTrue(self.daemon.kill())

@@ -336,7 +336,7 @@ class Serving(LabelTest):
         self.assert_ends(self.first, MARGIN, 5)
 
     def test_a_formatted_partition(self):
-        for tool in ["mkfs.ext4", "-qF"], ["mkswap", "-q"]:
+        for tool in ["mkfs.ext4", "-qF"], ["mkswap", "-q"], ["xfs_io", "-c", "pwrite -q 64k 4k"]:  # btrfs has its superblock there
             self.text("lun", "offline", "--force", "new")
             with self.partition() as device:
                 run(*tool, device)

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """A month of the reference server (month_fixture.py), judged by month_rules.py.
 
-    tests/commands/run.sh BUILD month Rules|Limits|Releases
+    tests/commands/run.sh BUILD month Rules|Limits|Releases|OpenTarget
 """
 import pathlib
 import subprocess
 import unittest
 
-from command import PROGRAMS, CommandTest, main
+from command import IQN, PROGRAMS, TARGET, CommandTest, main, soon
 from month_fixture import DAYS, Month
 from month_rules import beyond_limits, explained, regressions
 
@@ -21,6 +21,17 @@ def print_counts(columns):
     print(" " * 36, *(f"{title:>12}" for title in columns))
     for name in sorted(set().union(*columns.values())):
         print(f"{name:36}", *(f"{round(counts.get(name, 0), 1):12g}" for counts in columns.values()), flush=True)
+
+
+def previous_release(test):
+    """Returns the directory of its programs."""
+    programs = PROGRAMS / f"old-{PREVIOUS_COMMIT}"
+    status = subprocess.run(["tests/gateways/build_old.sh", PREVIOUS_COMMIT, programs], check=False).returncode
+    if status == 77:
+        print(f"SKIP {test.id()}: needs git, and the commit {PREVIOUS_COMMIT} in the history")
+        test.skipTest("no history")
+    test.assertEqual(status, 0)
+    return programs
 
 
 class Limits(CommandTest):
@@ -39,12 +50,7 @@ class Releases(CommandTest):
 
     def setUp(self):
         self.need_mounts()
-        self.old = PROGRAMS / f"old-{PREVIOUS_COMMIT}"
-        status = subprocess.run(["tests/gateways/build_old.sh", PREVIOUS_COMMIT, self.old], check=False).returncode
-        if status == 77:
-            print(f"SKIP {self.id()}: needs git, and the commit {PREVIOUS_COMMIT} in the history")
-            self.skipTest("no history")
-        self.assertEqual(status, 0)
+        self.old = previous_release(self)
 
     @staticmethod
     def halves(programs, upgrade=False):
@@ -64,6 +70,30 @@ class Releases(CommandTest):
                 self.assertEqual(regressions(*pair, allowed), {}, "correct these, or explain them as month_rules.py says")
         with self.subTest("an upgraded server meets the limits"):
             self.assertEqual(set(beyond_limits(upgraded[1])) - INHERITED_FAULTS, set())
+
+
+class OpenTarget(CommandTest):
+    """The previous release admits anybody to a target without hosts, even if a host has a secret."""
+
+    def configuration(self):
+        return super().configuration().replace("    hosts: [a]\n", "").replace(':a"]}', ':a"], auth: {user: a, secret: twelve-bytes-or-more}}')
+
+    def make_daemon(self):
+        self.DAEMON = self.dir / "holdfastd"
+        self.DAEMON.symlink_to(previous_release(self) / "holdfastd")
+        super().make_daemon()
+
+    def test_an_upgrade_locks_no_host_out(self):
+        hosts = self.hosts()
+        self.assertRegex(hosts.tell("login", TARGET, f"{IQN}:b"), "^open")
+        hosts.ask(0, {"lun": 0}, "00" * 6)
+        soon(lambda: f"{IQN}:b attached" in "".join(table.read_text() for table in self.dir.glob("state/host-luns")))
+        self.DAEMON.unlink()
+        self.DAEMON.symlink_to(PROGRAMS / "holdfastd")
+        self.assertIn(f"{IQN}:b would lose {TARGET}", self.holdfast("upgrade").err)
+        self.text("initiator", "allow", "--force", "kvm", "*")
+        self.text("upgrade")
+        self.assertEqual(hosts.tell("fill", 0, 0, 0, 512, 1), "status 00")
 
 
 class Rules(unittest.TestCase):

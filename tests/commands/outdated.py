@@ -351,6 +351,8 @@ class ReplacedData(OutdatedTest):
         path, other = self.mounted(), self.mounted(B)
         self.roll_back()
         forget = {"cmd": "initiator forget", "target": TARGET, "initiator": A}
+        self.text("target", "add", f"{IQN}:other", "hosts=a")
+        self.assertEqual(self.request(**forget | {"target": f"{IQN}:other"}, luns=[0], force=True)["outdated"], [])
         self.assertEqual(self.request(**forget, force=True)["outdated"], [0])
         self.assertEqual([self.request(**forget, luns=[lun], force=True)["count"] for lun in (1, 0, 0)], [0, 1, 0])
         self.assertEqual((path.write(), other.write()), ("", PROTECTED))
@@ -489,6 +491,17 @@ class ClosedFiles(OutdatedTest):
         admitted, = self.records("admitted")
         soon(lambda: self.shell("cp older.img disk.img") or self.disk.stat().st_ctime_ns > admitted.stat().st_mtime_ns)
         self.text("lun", "online", "disk")
+        self.assertEqual(Path(self).write(), PROTECTED)
+
+    def test_a_failed_opening_hides_no_change(self):
+        state = f"state/lu-{self.luns()['disk']['uuid'].replace('-', '')}.state"
+        soon(lambda: f"{A} attached 0=" in (self.dir / "state/host-luns").read_text())
+        for command, is_ready in ((f"cp older.img disk.img && mv {state} away && mkdir {state}", False),
+                                  (f"rmdir {state} && mv away {state}", True)):
+            self.stop()
+            self.shell(command)
+            self.start_daemon()
+            self.assertEqual(self.luns()["disk"]["state"] == "ready", is_ready)
         self.assertEqual(Path(self).write(), PROTECTED)
 
     def test_a_change_within_the_same_second(self):
@@ -712,7 +725,8 @@ class Gateways(ClusterTest):
         paths = self.mount()
         self.while_offline(store_note)
         self.assertEqual(paths[self.owner].write(), "")
-        self.assertIn("\n0123456789abcdef\n", read(next(self.ceph.glob("*.image"))))
+        _, word, *names = read(next(self.ceph.glob("*.image"))).split("\n")
+        self.assertEqual((int(word, 16), "0123456789abcdef" in names), (0, True))  # the word must not outlast a write
 
     def test_an_image_is_renamed_while_a_gateway_is_off(self):
         self.mount()

@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """A crowd of hosts on two partitions of a modelled drive: its queue stays in the daemon, also over an upgrade, and the status shows it."""
+import concurrent.futures
+import json
 import sys
 import time
 
+from backup_fixture import run
 from command import IQN, ISCSI_PORT, TARGET, CommandTest, main, soon
 
 sys.path.append("tests/bench")
@@ -74,6 +77,25 @@ targets:
             crowd.stop()
             soon(lambda: not self.saturated())
             self.assertNotIn("saturated", self.holdfast("status").out)
+
+    def test_a_move_to_a_slow_drive(self):
+        """The hosts' writes queue for the copy longer than one of them may take, and the old drive is idle meanwhile."""
+        self.text("lun", "add", "kvm", "moving", "lun=4", f"path={self.dir}/moving.img", "size=16M")
+        device, new = self.drive.partition(3, 16 * M, 64 * M), self.dir / "new"
+        run("mkfs.ext4", "-qO", "^has_journal", device)
+        run("mount", "--no-mtab", "--mkdir", "-osync", device, new)
+        self.addCleanup(run, "umount", "-nl", new)
+        crowd = Crowd(self, 16 * M, Load(16, depth=32, lun=4))
+        self.drive.set_speed(Model(1, 0.012, 0))
+        move = "storage", "replace", f"moving={new}/moving.img"
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            moved = pool.submit(self.text, "--json", *move, "--plan", self.json(*move, "--dry-run")["id"])
+            soon(lambda: self.request(cmd="job list")["jobs"])
+            until = time.monotonic() + 12
+            while time.monotonic() < until and not moved.done():
+                self.assertNotIn("elsewhere", str([drive["luns"] for drive in self.saturated()]))
+            self.drive.set_speed(AT_ONCE)
+            self.assertEqual((json.loads(moved.result())["luns"][0]["stays_online"], crowd.total("errors")), (True, 0))
 
 
 main()

@@ -662,6 +662,39 @@ static void test_fast_flows_lose_nothing(void)
 	expect_within("those that lose over a tenth", losers, 0, 0);
 }
 
+/* Gives a flow quick answers beside slow ones. Returns how much of a burst passes after a pause. */
+static unsigned burst_after_quick_answers(uint64_t pause_ns)
+{
+	enum { BURST = 1000 };
+	static struct drive_request burst[BURST];
+	struct drive *d = drive_get(DRIVE, WINDOW_COMMAND);
+	const uint64_t now = SEC + pause_ns;
+	struct drive_flow flow = { 0 };
+	unsigned passed = 0;
+
+	drive_measure(d, 4 * KIB, 100 * MS, SEC);
+	for (unsigned i = 0; i < BURST; i++) {
+		drive_enter(d, &flow, burst, 4 * KIB);
+		CU_ASSERT(drive_admit(d, &flow, burst, SEC));
+		drive_leave(d, &flow, burst, SEC);
+	}
+	drive_measure(d, 4 * KIB, 100 * MS, now);
+	for (unsigned i = 0; i < BURST; i++) {
+		drive_enter(d, &flow, &burst[i], 4 * KIB);
+		passed += drive_admit(d, &flow, &burst[i], now);
+	}
+	for (unsigned i = 0; i < BURST; i++)
+		drive_leave(d, &flow, &burst[i], now);
+	drive_put(d);
+	return passed;
+}
+
+static void test_allowance_is_limited_and_expires(void)
+{
+	expect_within("at once", burst_after_quick_answers(0), 30, 40);
+	expect_within("after idle time", burst_after_quick_answers(60 * SEC), 1, 4);
+}
+
 /* ---- saturation ----------------------------------------------------------------------------- */
 
 static void test_distant_store_is_not_saturated(void)
@@ -704,4 +737,5 @@ UNIT_MAIN("drive_window", UNIT(test_throughput_is_kept), UNIT(test_quiet_host_is
 	  UNIT(test_one_pause_does_not_cut_the_window),
 	  UNIT(test_pause_does_not_inflate_the_first_window),
 	  UNIT(test_window_follows_a_drive_that_becomes_slow), UNIT(test_fast_flows_lose_nothing),
-	  UNIT(test_distant_store_is_not_saturated), UNIT(test_bursts_and_hangs_are_no_saturation))
+	  UNIT(test_allowance_is_limited_and_expires), UNIT(test_distant_store_is_not_saturated),
+	  UNIT(test_bursts_and_hangs_are_no_saturation))
