@@ -67,6 +67,14 @@ def with_flushes(machines, every=32):
     return [Machine(machine.depth, list(convert(machine.commands))) for machine in machines]
 
 
+def side_by_side(machines):
+    """Gives each machine its own part of the LUN."""
+    start = 0
+    for machine in machines:
+        yield machine._replace(commands=[c._replace(offset=start + c.offset) for c in machine.commands])
+        start += (max(c.offset + c.length for c in machine.commands) // REGION + 1) * REGION
+
+
 def generated(most):
     """Yields the name and the machines of each load, with about so many commands."""
     dice = random.Random(1)

@@ -4,7 +4,7 @@
     [BENCH_TRACES=FOLDER] tests/commands/run.sh BUILD ../bench/traces Figures[.test_NAME]
     tests/commands/run.sh BUILD ../bench/traces Smoke
 
-BENCH_COMMANDS=20000: of each load. BENCH_TARGETS="new old tgtd tgtd-device".
+BENCH_COMMANDS=20000: of each load. BENCH_TARGETS="new old tgtd tgtd-device". BENCH_LOAD: a part of a generated load's name.
 """
 import mmap
 import os
@@ -13,13 +13,14 @@ import statistics
 import struct
 import subprocess
 import sys
+import time
 
 sys.path.append("tests/commands")
 import trace_loads  # noqa: E402
 from backup_fixture import M, run  # noqa: E402
 from busy_drives import Server, Tgtd  # noqa: E402
 from command import IQN, ISCSI_PORT, PROGRAMS, TARGET, CommandTest, main  # noqa: E402
-from model_drive import Model, ModelDrive  # noqa: E402
+from model_drive import Crowd, Load, Model, ModelDrive  # noqa: E402
 
 os.environ.pop("HOLDFAST_NO_READ_CACHE", None)
 PREVIOUS_COMMIT, PAGE, BYTES_MAX = "eec9be28", 4096, 1024 * M
@@ -78,14 +79,19 @@ class BufferedTgtd(OnArray, Tgtd):
     ENGINE = "rdwr"
 
 
-def measure(target, array, machines):
+def make_server(target, array, size):
     if target.startswith("tgtd"):
         server = BufferedTgtd(array)
     else:
         server = Holdfast(array, PROGRAMS if target == "new" else PROGRAMS / f"old-{PREVIOUS_COMMIT}")
     server.on_device = target == "tgtd-device"
-    server.size = (max(c.offset + c.length for machine in machines for c in machine.commands) // M + 1) * M
-    with server:
+    server.size = size
+    return server
+
+
+def measure(target, array, machines):
+    size = (max(c.offset + c.length for machine in machines for c in machine.commands) // M + 1) * M
+    with make_server(target, array, size) as server:
         return server.replay(machines)
 
 
@@ -122,8 +128,24 @@ class Figures(CommandTest):
     def test_with_flushes(self):
         self.table((f"{name} with flushes", "four disks", trace_loads.with_flushes(machines)) for name, machines in self.traces()[:1])
 
+    def test_together(self):
+        machines = trace_loads.side_by_side(machine for _, machines in self.traces() for machine in machines)
+        self.table([("all traces at once", "protected cache", list(machines))])
+
     def test_generated(self):
-        self.table((name, "four disks", machines) for name, machines in trace_loads.generated(self.commands))
+        loads = trace_loads.generated(self.commands)
+        self.table((name, "four disks", machines) for name, machines in loads if os.environ.get("BENCH_LOAD", "") in name)
+
+    def test_hits_beside_a_saturated_array(self):
+        """Repeated reads of one page would count as heartbeats."""
+        reads = [trace_loads.Command("R", offset, 2 * PAGE) for offset in range(BYTES_MAX, BYTES_MAX + 64 * M, M)]
+        for target in self.targets[:2]:
+            with make_server(target, FOUR_DISKS, BYTES_MAX + 64 * M) as server:
+                server.replay([trace_loads.Machine(1, reads * 3)])
+                Crowd(server, BYTES_MAX, Load(8, percent_writes=0))
+                time.sleep(5)
+                seconds, _ = server.replay([trace_loads.Machine(1, reads * 2)])
+                print(f"{target}: a repeated read takes {1000 * seconds / len(reads) / 2:.2f} ms beside 8 hosts with 32 reads each")
 
 
 class Smoke(CommandTest):
