@@ -303,10 +303,15 @@ three() {
 	load_end 1 2 3
 	near
 }
+pings_after() { # SECONDS N...: for new sessions
+	local n
+	for n in "${@:2}"; do admin "$n" config set "limits.nop_interval=$1" limits.nop_timeout=3600 || return; done
+}
 # The owner reaches Ceph, but no host reaches it. What they had sent arrives there after another gateway has taken over.
 unseen() {
 	local lun o
 	far "${ports[5]} $(osd_port 0) $(osd_port 1)" || return
+	ok "the gateways ping as often as by default" pings_after 15 1 2 3
 	load_start 1 2 3
 	gets 3 data fought
 	# A change of reservations that the tunnel delays would be valid when it arrives, and upset a later round.
@@ -323,6 +328,7 @@ unseen() {
 	sleep 2
 	ok "nothing moves back" stays data "$o"
 	load_end 1 2 3
+	ok "and rarely again" pings_after 3600 1 2
 	near
 }
 # The objects through which gateways get their messages.
