@@ -555,6 +555,8 @@ RUN+=\"/bin/systemctl --no-block start holdfast-attach@%b\"$claim"
 install_all_rules() {
 	changed='' last_rule=''
 	each_path install_rules
+	# Only multipath needs a running udev.
+	[ "$multipath" = yes ] || [ -e /run/udev/control ] || return 0
 	[ -z "$changed" ] || udevadm control --reload || fail "udev does not answer"
 }
 
