@@ -84,14 +84,17 @@ class OpenTarget(CommandTest):
         super().make_daemon()
 
     def test_an_upgrade_locks_no_host_out(self):
+        """Even the host that has a secret has logged in without it."""
         hosts = self.hosts()
-        self.assertRegex(hosts.tell("login", TARGET, f"{IQN}:b"), "^open")
-        hosts.ask(0, {"lun": 0}, "00" * 6)
-        soon(lambda: f"{IQN}:b attached" in "".join(table.read_text() for table in self.dir.glob("state/host-luns")))
+        for session, host in enumerate("ab"):
+            self.assertRegex(hosts.tell("login", TARGET, f"{IQN}:{host}"), "^open")
+            hosts.ask(session, {"lun": 0}, "00" * 6)
+        soon(lambda: "".join(table.read_text() for table in self.dir.glob("state/host-luns")).count(" attached") == 2)
         self.DAEMON.unlink()
         self.DAEMON.symlink_to(PROGRAMS / "holdfastd")
-        self.assertIn(f"{IQN}:b would lose {TARGET}", self.holdfast("upgrade").err)
-        self.text("initiator", "allow", "--force", "kvm", "*")
+        said = self.holdfast("upgrade").err
+        self.assertEqual([f"{IQN}:{host} would lose {TARGET}" in said for host in "ab"], [True, True], said)
+        self.text("initiator", "allow", "kvm", "*")
         self.text("upgrade")
         self.assertEqual(hosts.tell("fill", 0, 0, 0, 512, 1), "status 00")
 
