@@ -277,6 +277,17 @@ class Sessions(ClusterTest):
         self.await_hosts(2, 1)
         self.pass_time_until(lambda: self.owners() == {"gw1"})
 
+    def test_a_host_that_restarts_keeps_the_lun_from_its_former_owner(self) -> None:
+        self.shorten_the_wait_for_stranded_hosts()
+        self.owner.text("cluster", "move", "disk", "gw2")
+        session, = self.login("a", self.standby)
+        self.login("b", self.owner)
+        self.await_hosts(1, 1)
+        self.check_stays_for_a_while("gw2")
+        self.initiators.tell("drop", session)
+        self.await_hosts(1, 0)
+        self.check_stays_for_a_while("gw2")
+
     def stop_answering(self, host: str, *sessions: tuple[Gateway, int]) -> None:
         """Returns when the gateways have reported the silence. Their clock stands still meanwhile."""
         def is_silent(gateway: Gateway) -> bool:

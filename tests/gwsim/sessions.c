@@ -88,22 +88,29 @@ void hosts_count(struct server *s)
 		.reserved = net.reserved && bug != BUG_RESERVATION_IGNORED,
 		.locked_out_at = net.locked_out_at[s->n] ?: s->rules.clock + LOCKED_OUT_MS,
 	};
+	uint64_t stranded_at[HOSTS] = { 0 };
 
 	for (unsigned i = 0; i < nservers; i++)
 		group.all.at[i].id = servers[i].self.id;
 	group.writers = group.visitors = group.all;
 	for (unsigned h = 0; h < HOSTS && bug != BUG_HOSTS_IGNORED; h++) {
 		const struct host_answers seen = sessions_seen_by(s, h);
-		const uint32_t admitted = net.admitted[h] & seen.open;
 		struct host_watch *watch = &net.watches[s->n][h];
-		struct lun_host host = { .name = h,
-					 .reach = host_reach(&seen, demand.self),
-					 .rights = { net.admitted[h], admitted, admitted } };
 
-		host.stranded_at =
+		stranded_at[h] =
 			host_watch_step(watch, &seen, demand.self, NOP_INTERVAL_S, s->rules.clock);
-		host.is_visitor = watch->state == HOST_VISITOR;
 		group.has_absent_host |= watch->state == HOST_ABSENT;
+	}
+	for (unsigned h = 0; h < HOSTS && bug != BUG_HOSTS_IGNORED; h++) {
+		const struct host_answers seen = sessions_seen_by(s, h);
+		const uint32_t admitted = net.admitted[h] & seen.open;
+		const struct lun_host host = { .name = h,
+					       .reach = host_reach(&seen, demand.self),
+					       .stranded_at = stranded_at[h],
+					       .is_visitor =
+						       net.watches[s->n][h].state == HOST_VISITOR,
+					       .rights = { net.admitted[h], admitted, admitted } };
+
 		if (seen.open)
 			lun_demand_add(&demand, &host, s->self.id);
 	}

@@ -9,7 +9,7 @@
 
 #include "scsi/nexus.h"
 
-enum { ABSENT_HOSTS_MAX = 16384 };
+enum { ABSENT_HOSTS_MAX = 16384, KEY_MAX = 2 * (ISCSI_NAME_MAX + 1) };
 
 struct known_host {
 	struct known_host *next;
@@ -43,20 +43,34 @@ static struct known_host *known_host_add(const char *key)
 	return e;
 }
 
+/* Also writes its key. */
+static struct known_host *known_host_find(const char *target, const char *initiator,
+					  char key[KEY_MAX])
+{
+	char *const *found;
+
+	(void)snprintf(key, KEY_MAX, "%s %s", target, initiator);
+	found = (char *const *)tfind(key, &keys, compare_keys);
+	return found ? (struct known_host *)(*found - offsetof(struct known_host, key)) : NULL;
+}
+
 struct host_watch *host_watches_get(const char *target, const char *initiator)
 {
-	char key[2 * (ISCSI_NAME_MAX + 1)];
-	char *const *found;
-	struct known_host *e;
+	char key[KEY_MAX];
+	struct known_host *e = known_host_find(target, initiator, key) ?: known_host_add(key);
 
-	(void)snprintf(key, sizeof(key), "%s %s", target, initiator);
-	found = (char *const *)tfind(key, &keys, compare_keys);
-	e = found ? (struct known_host *)(*found - offsetof(struct known_host, key))
-		  : known_host_add(key);
 	if (!e)
 		return NULL;
 	e->has_session = true;
 	return &e->watch;
+}
+
+const struct host_watch *host_watches_find(const char *target, const char *initiator)
+{
+	char key[KEY_MAX];
+	const struct known_host *e = known_host_find(target, initiator, key);
+
+	return e ? &e->watch : NULL;
 }
 
 uint64_t host_watches_sweep(uint64_t now)

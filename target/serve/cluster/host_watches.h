@@ -7,6 +7,7 @@
 
 /* Finds or adds the watch of a host that has a session. NULL: no memory. */
 struct host_watch *host_watches_get(const char *target, const char *initiator);
+const struct host_watch *host_watches_find(const char *target, const char *initiator); /* or NULL */
 /*
  * The hosts that host_watches_get() was not called for since the last sweep are absent. Frees the
  * watches that are no longer needed, and those of absent hosts beyond a limit. Returns when the

@@ -164,7 +164,7 @@ static bool defers_move(const struct rules *r, const struct group_member *first,
 {
 	const struct host_counts *c = first->hosts;
 
-	return backs_off(r, &first->handover) && c->here && !hosts_are_urgent(c, to) &&
+	return backs_off(r, &first->handover) && c->here && !hosts_are_locked_out(c, to) &&
 	       !(c->stranded_names & ~first->handover.hosts);
 }
 

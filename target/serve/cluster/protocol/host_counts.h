@@ -26,6 +26,7 @@ struct host_counts {
 	uint64_t stranded_names; /* a bit for each of those hosts, by the hash of its name */
 	unsigned visitors;	 /* of the stranded hosts */
 	uint32_t urgent;	 /* bit i: a move to at[i] is urgent (lun_demand.h) */
+	uint32_t locked_out;	 /* bit i: a host that is locked out here can write at at[i] */
 };
 
 /* Adds a host that reaches at[i] if bit i of `sessions` is set. self: this gateway. */
@@ -49,7 +50,7 @@ unsigned hosts_risk(const struct host_counts *c, uint64_t id);
  * unless the move is urgent.
  */
 unsigned hosts_helped(const struct host_counts *c, uint64_t id);
-bool hosts_are_urgent(const struct host_counts *c, uint64_t id);
+bool hosts_are_locked_out(const struct host_counts *c, uint64_t id);
 /* Whether a host is stranded. now: the table clock. */
 bool hosts_need_move(const struct host_counts *c, uint64_t now);
 

@@ -26,14 +26,16 @@ void lun_demand_add(struct lun_demand *d, const struct lun_host *host, uint64_t 
 	if (is_locked_out(d, host)) {
 		d->has_locked_out_host = true;
 		h.reach &= ~d->self;
-		g->all.urgent |= h.rights.all & h.reach;
+		g->all.locked_out |= h.rights.all & h.reach;
 		h.stranded_at = d->locked_out_at;
-	} else if (h.is_visitor && h.reach & d->former_owners) {
-		g->all.urgent |=
-			(d->reserved ? h.rights.all : UINT32_MAX) & h.reach & d->former_owners;
 	} else if (h.is_visitor) {
-		count(&g->visitors, &h, self_id);
-		h.stranded_at = 0;
+		if (h.reach & d->former_owners && !g->has_absent_host) {
+			g->all.urgent |= (d->reserved ? h.rights.all : UINT32_MAX) & h.reach &
+					 d->former_owners;
+		} else {
+			count(&g->visitors, &h, self_id);
+			h.stranded_at = 0;
+		}
 	}
 	if (d->reserved)
 		move_rights_add(&d->rights, &h.rights, h.reach, d->self);
@@ -48,6 +50,7 @@ struct host_counts group_demand_counts(const struct group_demand *g)
 
 	if (g->visitors.stranded && !c.here && !c.stranded && !g->has_absent_host)
 		return g->visitors;
+	c.urgent |= c.locked_out;
 	/* An urgent move may leave the readers behind, so they count as if they came along. */
 	for (unsigned i = 0; i < GATEWAYS_MAX; i++)
 		if (c.urgent >> i & 1)

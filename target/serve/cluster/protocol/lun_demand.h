@@ -8,10 +8,12 @@
  *
  * - A host that is *locked out*: the reservation admits its sessions only at other gateways.
  * - A visitor that reaches a former owner. An earlier move has left it behind.
- * - Any visitor, if this gateway has neither a host nor one that may return.
+ * - Any visitor, if this gateway has no host.
  *
- * A move to a gateway where one of the first two can write is *urgent*. It ignores the back-off,
- * and also the hosts that a reservation only lets read.
+ * No visitor counts while a host is absent, because that one may return only here.
+ *
+ * A move to a gateway where one of the first two can write is *urgent*: it ignores the hosts that a
+ * reservation only lets read. One for a host that is locked out also ignores the back-off.
  */
 #ifndef TARGET_CLUSTER_PROTOCOL_LUN_DEMAND_H
 #define TARGET_CLUSTER_PROTOCOL_LUN_DEMAND_H
@@ -32,7 +34,7 @@ struct lun_host {
 /* The sum for a group, or a single LUN. The caller begins all three counts as empty ones. */
 struct group_demand {
 	struct host_counts all, writers, visitors;
-	bool has_absent_host; /* the caller sets it */
+	bool has_absent_host; /* the caller sets it before it adds a host */
 };
 
 /* The caller sets the first five members, and zeroes the rest. */
