@@ -362,8 +362,8 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	restore or a change of the closed file, and if its LUN number leads to another disk. Its writes
 	fail with DATA PROTECT until the host creates a new device. The command covers all LUNs on all
 	gateways, and the changed numbers of hosts that are logged in. For an offline LUN it applies when
-	the LUN comes online, unless a rollback or restore follows. An IQN that is not configured and
-	has never logged in is an error.
+	the LUN comes online, unless a rollback, a restore or a write to its file follows. An IQN that
+	is not configured and has never logged in is an error.
 
 *host forget-paths* _HOST_
 	Forgets the host's refusals and the paths that are down, as after a network card was removed.

@@ -91,8 +91,7 @@ int file_note_write(const struct noted_file *f, const struct stat *st)
 	return err;
 }
 
-/* A copy on another file system, or from an archive, may have lost the last digits. */
-static bool is_same_time(struct timespec noted, struct timespec now)
+bool file_times_match(struct timespec noted, struct timespec now)
 {
 	for (long unit = 1; noted.tv_sec == now.tv_sec && unit <= NS_PER_S; unit *= 10)
 		if (noted.tv_nsec - noted.tv_nsec % unit == now.tv_nsec)
@@ -115,6 +114,7 @@ int file_note_compare(const struct noted_file *f, enum store_match *match)
 	const ssize_t len = state_read(path_of(f->state_dir, f->uuid, "successor", path), text,
 				       sizeof(text) - 1);
 	struct stat noted, now;
+	bool has_grown, was_shrunk;
 	struct statfs fs;
 
 	*match = STORE_UNNOTED;
@@ -124,9 +124,11 @@ int file_note_compare(const struct noted_file *f, enum store_match *match)
 		return errno == ENOENT ? 0 : -errno;
 	if (!S_ISREG(now.st_mode))
 		return 0;
-	if (now.st_size > noted.st_size && now.st_mtime >= noted.st_mtime)
-		*match = STORE_EXTENDED;
-	else if (now.st_size == noted.st_size && is_same_time(noted.st_mtim, now.st_mtim))
+	has_grown = now.st_size > noted.st_size;
+	was_shrunk = now.st_size < noted.st_size && (uint64_t)now.st_size == f->size;
+	if ((has_grown || was_shrunk) && now.st_mtime >= noted.st_mtime)
+		*match = STORE_RESIZED;
+	else if (now.st_size == noted.st_size && file_times_match(noted.st_mtim, now.st_mtim))
 		*match = STORE_SAME;
 	else if (now.st_size != noted.st_size || !sets_mtime_late(&fs))
 		*match = STORE_CHANGED;

@@ -34,7 +34,7 @@
 enum store_match {
 	STORE_UNNOTED, /* there is no note, or it proves nothing */
 	STORE_SAME,
-	STORE_EXTENDED,
+	STORE_RESIZED, /* it is newer, and has grown or has shrunk to its configured size */
 	STORE_CHANGED,
 };
 
@@ -42,11 +42,14 @@ struct noted_file {
 	const char *state_dir;
 	const uint8_t *uuid;
 	const char *path;
+	uint64_t size; /* in the configuration; or 0 */
 };
 
 /* Notes the file that was open, which has the status st. All its data is durable. */
 [[nodiscard]] int file_note_write(const struct noted_file *f, const struct stat *st);
 [[nodiscard]] int file_note_compare(const struct noted_file *f, enum store_match *match);
+/* A copy on another file system, or from an archive, may have lost the last digits. Pure. */
+bool file_times_match(struct timespec noted, struct timespec now);
 /* Whether the text of lu-UUID.successor is such a note. Pure. */
 bool file_note_is(const char *text, size_t len);
 

@@ -2,6 +2,7 @@
 #include "target/state/outdated_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +10,7 @@
 
 #include "scsi/wire.h"
 #include "target/runtime/base/hex.h"
+#include "target/state/close_note.h"
 #include "target/state/state_file.h"
 #include "target/state/state_io.h"
 
@@ -235,15 +237,25 @@ int outdated_list_store(const struct outdated_place *p, const struct outdated_li
 	return store_list(list_path(p, path), l);
 }
 
-int admitted_list_expire(const struct outdated_place *p, const struct stat *st)
+int admitted_list_bind(const struct outdated_place *p, const char *file)
 {
 	char path[PATH_MAX];
-	struct stat list;
+	struct stat st;
 
-	if (!S_ISREG(st->st_mode) || stat(path_of(p, "admitted", path), &list))
+	if (stat(file, &st) || !S_ISREG(st.st_mode))
 		return 0;
-	if (st->st_ctime != list.st_mtime ? st->st_ctime < list.st_mtime
-					  : st->st_ctim.tv_nsec <= list.st_mtim.tv_nsec)
+	path_of(p, "admitted", path);
+	return utimensat(AT_FDCWD, path, (struct timespec[]){ st.st_mtim, st.st_mtim }, 0) ? -errno
+											   : 0;
+}
+
+int admitted_list_expire(const struct outdated_place *p, const char *file)
+{
+	char path[PATH_MAX];
+	struct stat st, list;
+
+	if (stat(file, &st) || !S_ISREG(st.st_mode) || stat(path_of(p, "admitted", path), &list) ||
+	    file_times_match(st.st_mtim, list.st_mtim))
 		return 0;
 	return admitted_list_store(p, &(struct outdated_list){ 0 });
 }

@@ -19,7 +19,8 @@
  * devices on its paths. Version 0.9.0 had one lu-KEY.outdated for all gateways.
  *
  * lu-KEY.admitted, in the same format, has the initiator names and patterns that were admitted
- * while the LU was offline. The next opening or replacement removes it.
+ * while the LU was offline. The next opening or replacement removes it. For a LU in a file it
+ * has the mtime of that file, and counts only while the two are equal.
  *
  * KEY is the LU's UUID. For an RBD image, whose UUID an offline gateway does not know, it is its
  * config_backing_id(), big endian, followed by zeroes.
@@ -60,11 +61,12 @@ struct outdated_list {
 				      const struct outdated_list *l);
 /* As these two, for the admissions. */
 [[nodiscard]] int admitted_list_load(const struct outdated_place *p, struct outdated_list *l);
-/* Removes that list if the LU's file, with the status st, has changed since. */
-struct stat;
-[[nodiscard]] int admitted_list_expire(const struct outdated_place *p, const struct stat *st);
 [[nodiscard]] int admitted_list_store(const struct outdated_place *p,
 				      const struct outdated_list *l);
+/* Gives that list the mtime of the LU's file. */
+[[nodiscard]] int admitted_list_bind(const struct outdated_place *p, const char *file);
+/* Removes the list if the file has another mtime. */
+[[nodiscard]] int admitted_list_expire(const struct outdated_place *p, const char *file);
 /* The image at p had the config_backing_id() `was`. Its replacement and its list follow it. */
 [[nodiscard]] int outdated_files_rename(const struct outdated_place *p, uint64_t was);
 

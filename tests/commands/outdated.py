@@ -458,17 +458,24 @@ class ClosedFiles(OutdatedTest):
 
     def test_the_same_data(self):
         for command in ("true", "cp -a disk.img new && mv new disk.img", "cp -p disk.img new && mv new disk.img",
-                        "tar -cf archive disk.img && rm disk.img && tar -xf archive", "truncate -s +1M disk.img",
-                        "cp -a disk.img new && truncate -s +1M new && mv new disk.img"):
+                        "tar -cf archive disk.img && rm disk.img && tar -xf archive", "truncate -s +1M disk.img"):
             with self.subTest(command):
                 self.assertEqual(self.write_after(command), "")
 
     def test_other_data(self):
         for command in ("qemu-img convert -n older.img disk.img", "cp -a older.img disk.img", "cp -a older.img new && mv new disk.img",
                         "cp disk.img new && mv new disk.img", "touch -r disk.img new && truncate -s 2M new && mv new disk.img",
-                        "cp -a older.img new && truncate -s 3M new && touch -d 2020-01-01 new && mv new disk.img"):
+                        "cp -a older.img new && truncate -s 3M new && touch -d 2020-01-01 new && mv new disk.img",
+                        "cp -a older.img new && truncate -s 4M new && mv new disk.img", "truncate -s 2M disk.img"):
             with self.subTest(command):
                 self.assertEqual(self.write_after(command), PROTECTED)
+
+    def test_the_lun_is_shrunk(self):
+        self.text("lun", "offline", "disk")
+        self.shell("truncate -s 512K disk.img")
+        self.text("lun", "resize", "--force", "disk", "512K")
+        self.text("lun", "online", "disk")
+        self.assertEqual(Path(self).write(), "")
 
     def test_an_offline_lun_keeps_its_note_over_a_restart(self):
         self.text("lun", "offline", "disk")
@@ -481,6 +488,7 @@ class ClosedFiles(OutdatedTest):
         self.text("lun", "offline", "disk")
         self.shell("touch -d 2001-01-01 disk.img")
         self.assertEqual(self.json("host", "admit", "a")["offline_luns"], ["disk"])
+        self.disk.chmod(0o640)
         self.text("lun", "online", "disk")
         self.assertEqual(Path(self).write(), "")
 
@@ -488,8 +496,8 @@ class ClosedFiles(OutdatedTest):
         self.text("lun", "offline", "disk")
         self.shell("touch -d 2001-01-01 disk.img")
         self.text("host", "admit", "a")
-        admitted, = self.records("admitted")
-        soon(lambda: self.shell("cp older.img disk.img") or self.disk.stat().st_ctime_ns > admitted.stat().st_mtime_ns)
+        self.shell("cp older.img disk.img")
+        self.text("host", "admit", "b")
         self.text("lun", "online", "disk")
         self.assertEqual(Path(self).write(), PROTECTED)
 

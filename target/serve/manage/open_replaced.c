@@ -30,7 +30,7 @@ static bool has_image_note(const struct opening *o)
 
 static struct noted_file noted_file(const struct opening *o)
 {
-	return (struct noted_file){ opening_state(o), o->uuid, o->l->path };
+	return (struct noted_file){ opening_state(o), o->uuid, o->l->path, o->l->size };
 }
 
 static struct outdated_lu describe(const struct opening *o)
@@ -105,7 +105,7 @@ int opening_compare_file(const struct opening *o, struct tie_lun *tie, char *err
 	/* The backend reports a file that it cannot reach. */
 	if (!has_file_note(o) || stat(o->l->path, &st))
 		return 0;
-	r = admitted_list_expire(&place, &st) ?: file_note_compare(&file, &tie->match);
+	r = admitted_list_expire(&place, file.path) ?: file_note_compare(&file, &tie->match);
 	return note_failed(o, r, err, errlen);
 }
 
@@ -205,7 +205,7 @@ static int may_be_outdated(const struct noted_file *file, const struct outdated_
 	if (err != -ENOENT)
 		return err;
 	err = file_note_compare(file, &match) ?: outdated_list_load(p, &list);
-	*may = err || list.n || (match != STORE_SAME && match != STORE_EXTENDED);
+	*may = err || list.n || match != STORE_SAME;
 	free(list.v);
 	return err == -EBADMSG ? 0 : err;
 }
@@ -219,11 +219,11 @@ int lun_admit_offline(const struct lu *lu, const struct outdated_list *hosts, bo
 		.uuid = id->uuid,
 		.image = o->l->image ? config_backing_id(o->l) : 0,
 	};
-	const struct noted_file file = { place.dir, id->uuid, o->l->path };
+	const struct noted_file file = { place.dir, id->uuid, o->l->path, o->l->size };
 	int err = 0;
 
 	*recorded = o->l->image && !o->l->readonly;
 	if (o->l->path && !o->l->readonly && lu_identified(id))
 		err = may_be_outdated(&file, &place, recorded);
-	return err ?: *recorded ? outdated_admit_later(&place, hosts) : 0;
+	return err ?: *recorded ? outdated_admit_later(&place, hosts, o->l->path) : 0;
 }

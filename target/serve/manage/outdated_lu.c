@@ -482,19 +482,21 @@ int outdated_admit(const struct lu *lu, const struct outdated_admission *a)
 			       change_file, &change);
 }
 
-int outdated_admit_later(const struct outdated_place *p, const struct outdated_list *hosts)
+int outdated_admit_later(const struct outdated_place *p, const struct outdated_list *hosts,
+			 const char *file)
 {
-	struct outdated_list list;
+	struct outdated_list list = { 0 };
 	bool changed = false;
-	int err = admitted_list_load(p, &list);
+	int err = file ? admitted_list_expire(p, file) : 0;
 
+	err = err ?: admitted_list_load(p, &list);
 	if (err == -EBADMSG)
 		err = 0;
 	err = err ?: change_list(&list, &(struct list_change){ .outdated = *hosts }, &changed);
 	if (!err && changed)
 		err = admitted_list_store(p, &list);
 	free(list.v);
-	return err;
+	return err || !file ? err : admitted_list_bind(p, file);
 }
 
 int outdated_purge(const char *dir, const uint8_t uuid[16])

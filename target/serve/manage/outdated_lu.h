@@ -47,9 +47,12 @@ bool outdated_admits(const struct outdated_list *hosts, const char *initiator);
  * other gateways. Changed numbers need host_luns_renew() before.
  */
 [[nodiscard]] int outdated_admit(const struct lu *lu, const struct outdated_admission *a);
-/* For an offline LU. It applies at the next opening, unless Holdfast replaces the data before. */
+/*
+ * For an offline LU with this file, or NULL. It applies at the next opening, unless the data is
+ * replaced before.
+ */
 [[nodiscard]] int outdated_admit_later(const struct outdated_place *p,
-				       const struct outdated_list *hosts);
+				       const struct outdated_list *hosts, const char *file);
 
 /* Removes the gateways' lists of a LU that is deleted. */
 [[nodiscard]] int outdated_purge(const char *dir, const uint8_t uuid[16]);
