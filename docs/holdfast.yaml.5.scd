@@ -1025,7 +1025,8 @@ commands.
 
 When a host's queued commands would take more than about 15 seconds at the limit, further commands
 get TASK SET FULL. The host then queues them itself, so they do not time out. QEMU's own initiator
-has no timeout, so its commands all wait in the daemon.
+has no timeout by default, so its commands all wait in the daemon. With hundreds of them its pings
+wait, too, and it reconnects; the guest gets no error.
 
 # EXAMPLES
 

@@ -6,6 +6,7 @@ import pathlib
 import subprocess
 import sys
 
+import loop
 import nexus
 from backup_fixture import M, run
 from command import IQN, ISCSI_PORT, TARGET, CommandTest, main, soon
@@ -62,8 +63,8 @@ class Cache(CommandTest):
             self.read(HOT)
         self.assertLess(self.drive_reads() - reads, 100)
         self.assertGreater(self.cache()["hits"] - hits, 100)
-        total = self.json("status")["read_cache"]
-        self.assertTrue(0 < total["bytes"] <= total["max_bytes"], total)
+        total, memory = self.json("status")["read_cache"], os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+        self.assertTrue(0 < total["bytes"] <= total["max_bytes"] <= memory // 4, total)
         self.assertRegex(self.text("status"), r"(?m)^read cache .*%")
 
     def test_other_luns_get_none(self):
@@ -87,6 +88,13 @@ class Cache(CommandTest):
         self.write_behind_the_daemon(5)
         soon(lambda: "event=lun_foreign_write lun=disk " in self.daemon.text().replace('"', ""))
         self.assertEqual(self.read(HOT), 5)
+
+    def test_an_overlapping_lun_ends_the_cache(self):
+        self.warm_up()
+        alias = loop.attach("--direct-io=on", self.paths["disk"])
+        self.addCleanup(run, "losetup", "--detach", alias)
+        self.text("lun", "add", "--force", "kvm", "alias", f"path={alias}")
+        self.assertEqual(self.cache()["bytes"], 0)
 
     def test_an_upgrade_keeps_only_the_counters(self):
         self.warm_up()

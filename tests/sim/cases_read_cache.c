@@ -97,6 +97,31 @@ CASE(cache_follows_all_changes)
 	EXPECT(!is_hit(HOT));
 }
 
+CASE(read_from_before_a_drop_does_not_fill)
+{
+	struct request *r;
+
+	start();
+	disk_hold(0, READS);
+	r = send_read(host, 0, STREAM, BLOCKS);
+	sim_run_on(JITTER);
+	backend_renew_cache_epoch(served()->lus[0]->be, true);
+	expect_good(send_write(host, 0, HOT, BLOCKS, 8));
+	disk_hold(0, 0);
+	expect_good(r);
+	EXPECT(!is_hit(STREAM));
+}
+
+/* As with `on_full: pause`. That is no failure of the drive, so the cache stays on. */
+CASE(write_that_gets_busy_does_not_fill)
+{
+	start();
+	disk_fail_writes(0, -EAGAIN);
+	EXPECT(request_wait(send_write(host, 0, HOT, BLOCKS, 8)) == SAM_BUSY);
+	disk_fail_writes(0, 0);
+	EXPECT(!is_hit(HOT) && is_hit(HOT));
+}
+
 CASE(pages_that_the_kernel_takes_are_read_again)
 {
 	start();
