@@ -66,7 +66,7 @@ class From(InitTest):
         self.a.file("/etc/holdfast/holdfast.yaml").chmod(0o600)
         said = self.serve("--config /etc/holdfast/holdfast.yaml", f"""{host("register 0 0 5", "fill 0 0 0 512 1")}
             holdfast snapshot create vms one
-            holdfast backup add job luns=vms,api{",raw" * ("raw" in more)} to=/srv/backup manual=on; holdfast backup run job
+            holdfast backup add job luns=vms,api{",raw" * ("raw" in more)} to=/srv/backup manual=on secrets=on; holdfast backup run job
             {host("fill 0 0 0 512 2")}""", before)
         self.identity = re.search("(?m)^0083.*", said)[0]
         self.a.file("/etc/holdfast/holdfast.yaml").unlink()
