@@ -300,7 +300,18 @@ static int forget_pending(const struct outdated_lu *l, const struct pending_chan
 	return err;
 }
 
-/* The record of a LU that this daemon serves. NULL: out of memory. */
+/* Ends a hold of r, which may be NULL. */
+static void release_record(struct outdated_record *r)
+{
+	if (!r)
+		return;
+	pthread_mutex_lock(&outdated_lock);
+	r->holds--;
+	outdated_record_prune(r);
+	pthread_mutex_unlock(&outdated_lock);
+}
+
+/* Holds the record of a LU that this daemon serves. NULL: out of memory. */
 static struct outdated_record *own_record(uint64_t disk, bool loaded)
 {
 	struct outdated_record *r;
@@ -308,6 +319,7 @@ static struct outdated_record *own_record(uint64_t disk, bool loaded)
 	pthread_mutex_lock(&outdated_lock);
 	r = outdated_record_get(disk);
 	if (r) {
+		r->holds++;
 		r->standby = false;
 		r->epoch = 0;
 		r->loaded = loaded;
@@ -330,6 +342,7 @@ int outdated_open(const struct outdated_lu *l)
 	/* Deferred devices are applied last, so that a failed attempt does not use them up. */
 	err = err ?: outdated_record_store(r) ?: forget_pending(l, &n);
 	err = err ?: apply_record(r, l->target, 0);
+	release_record(r);
 	free(n.admitted.v);
 	free(n.change.outdated.v);
 	return err;
@@ -337,7 +350,11 @@ int outdated_open(const struct outdated_lu *l)
 
 int outdated_inherit(uint64_t disk)
 {
-	return own_record(disk, true) ? 0 : -ENOMEM;
+	struct outdated_record *r = own_record(disk, true);
+	const int err = r ? 0 : -ENOMEM;
+
+	release_record(r);
+	return err;
 }
 
 void outdated_close(uint64_t disk)
@@ -351,6 +368,7 @@ void outdated_close(uint64_t disk)
 			forget_deferred(r);
 		r->loaded = r->standby = false;
 		r->epoch = 0;
+		outdated_record_prune(r);
 	}
 	pthread_mutex_unlock(&outdated_lock);
 }
@@ -388,6 +406,8 @@ static void read_ended(struct standby_read *rd, bool failed)
 {
 	if (failed && rd->r->epoch == rd->epoch)
 		rd->r->epoch = 0;
+	rd->r->holds--;
+	outdated_record_prune(rd->r);
 	cds_list_del(&rd->link);
 	free(rd);
 }
@@ -428,6 +448,7 @@ static void request_read(struct outdated_record *r, const struct outdated_lu *l,
 	rd->l.place.dir = rd->dir;
 	rd->l.place.uuid = rd->uuid;
 	r->epoch = epoch;
+	r->holds++;
 	cds_list_add_tail(&rd->link, &standby_reads);
 	/* While a job of this class runs, the daemon exits without the destructors of librados. */
 	reading = reading || !job_spawn(JOB_PROBE, read_lists, NULL);
@@ -468,12 +489,15 @@ int outdated_admit(const struct lu *lu, const struct outdated_admission *a)
 
 	pthread_mutex_lock(&outdated_lock);
 	r = outdated_record_find(opening_disk_id(lu->opening));
+	if (r)
+		r->holds++;
 	if (r && r->loaded)
 		err = change_list(&r->list, &change, &r->dirty);
 	outdated_end_uses(lu, admit_user, &change);
 	pthread_mutex_unlock(&outdated_lock);
 	if (!err && r)
 		err = outdated_record_store(r);
+	release_record(r);
 	if (err || !lu->share || backend_busy(lu->be))
 		return err;
 	return each_other_list(&(struct outdated_place){ .dir = opening_state(lu->opening),

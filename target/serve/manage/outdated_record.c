@@ -38,17 +38,36 @@ struct outdated_record *outdated_record_get(uint64_t disk)
 	return r;
 }
 
+/* link: the pointer to it in its bucket. */
+static void record_free(struct outdated_record **link)
+{
+	struct outdated_record *r = *link;
+
+	*link = r->next;
+	pthread_mutex_destroy(&r->file_lock);
+	free(r->list.v);
+	free(r->deferred.v);
+	free(r->dir);
+	free(r);
+}
+
+void outdated_record_prune(struct outdated_record *r)
+{
+	const bool is_used = r->loaded || r->standby || r->holds || r->writing;
+	struct outdated_record **link = &records[r->disk % BUCKETS];
+
+	if (is_used || r->dirty || r->list.n || r->deferred.n)
+		return;
+	while (*link != r)
+		link = &(*link)->next;
+	record_free(link);
+}
+
 void outdated_records_end(void)
 {
 	for (unsigned i = 0; i < BUCKETS; i++)
-		for (struct outdated_record *r; (r = records[i]);) {
-			records[i] = r->next;
-			pthread_mutex_destroy(&r->file_lock);
-			free(r->list.v);
-			free(r->deferred.v);
-			free(r->dir);
-			free(r);
-		}
+		while (records[i])
+			record_free(&records[i]);
 }
 
 bool outdated_record_was(const struct outdated_record *r, uint64_t disk)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The lists of outdated devices (state/outdated_file.h) in memory, one for each disk. Private to
- * outdated.c and outdated_lu.c. A record lives until outdated_records_end().
+ * outdated.c and outdated_lu.c. A record lives until outdated_record_prune().
  */
 #ifndef TARGET_MANAGE_OUTDATED_RECORD_H
 #define TARGET_MANAGE_OUTDATED_RECORD_H
@@ -27,6 +27,7 @@ struct outdated_record {
 	struct outdated_list deferred;
 	bool standby;	/* another gateway has the LU */
 	uint64_t epoch; /* of that gateway, if `list` was requested for it; or 0 */
+	unsigned holds; /* of threads that use it without the lock */
 	bool dirty, writing;
 	struct work work;
 	int write_err; /* of that work */
@@ -40,6 +41,8 @@ struct outdated_record {
 /* With outdated_lock. The first returns NULL if the disk has none, the second if memory is out. */
 struct outdated_record *outdated_record_find(uint64_t disk);
 struct outdated_record *outdated_record_get(uint64_t disk);
+/* With outdated_lock. Frees r if its LU is closed, and it has nothing to remember. */
+void outdated_record_prune(struct outdated_record *r);
 /* With outdated_lock. Whether r, which may be NULL, has had this ID. */
 bool outdated_record_was(const struct outdated_record *r, uint64_t disk);
 /* With outdated_lock. Without memory, or beyond KNOWN_NEXUS_MAX paths, the device is not noted. */
