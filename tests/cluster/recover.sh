@@ -89,7 +89,7 @@ guest b 'sg_persist --out --register --param-sark=b /dev/vms'
 guest a "$reserve"'; sg_persist --out --preempt-abort --param-rk=a --param-sark=b --prout-type=5 /dev/vms
 	mkfs.ext4 -q -E lazy_itable_init=0 /dev/vms; mount /dev/vms /mnt; head -c 1M /dev/urandom | tee /hf/data >/mnt/data'
 hf_wait copy_has_fence || fail "the configuration copy does not list b as preempted"
-server 'chown holdfast: /mnt/backup; holdfast backup add nightly luns=vms to=/mnt/backup'
+server 'chown holdfast: /mnt/backup; holdfast backup add nightly luns=vms to=/mnt/backup secrets=on'
 back_up
 guest a 'echo newer | tee -a /hf/data >>/mnt/data; sync -f /mnt'
 
