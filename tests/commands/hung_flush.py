@@ -372,7 +372,8 @@ class OwnFlush(CommandTest):
 
     def configuration(self):
         self.hangs = self.dir / "hangs"
-        return super().configuration().replace("name: disk,", f'name: disk, filters: "fault:op=flush,hang,first=2,count=1,while={self.hangs}",')
+        fault = f"fault:op=flush,hang,first=2,count=1,while={self.hangs}"
+        return super().configuration().replace("name: disk,", f'name: disk, filters: "{fault}",')
 
     def test_a_stop_waits_for_it(self):
         host = self.hosts()

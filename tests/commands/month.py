@@ -76,7 +76,8 @@ class OpenTarget(CommandTest):
     """The previous release admits anybody to a target without hosts, even if a host has a secret."""
 
     def configuration(self):
-        return super().configuration().replace("    hosts: [a]\n", "").replace(':a"]}', ':a"], auth: {user: a, secret: twelve-bytes-or-more}}')
+        text = super().configuration().replace("    hosts: [a]\n", "")
+        return text.replace(':a"]}', ':a"], auth: {user: a, secret: twelve-bytes-or-more}}')
 
     def make_daemon(self):
         self.DAEMON = self.dir / "holdfastd"

@@ -8,7 +8,6 @@
 #include "target/runtime/base/json.h"
 #include "target/admin/health/problem_list.h"
 #include "target/runtime/log/log.h"
-#include "target/serve/cluster/protocol/lun_demand.h"
 #include "target/serve/manage/daemon_state.h"
 #include "target/serve/observe/paths.h"
 #include "target/admin/status/host_admission.h"
@@ -201,6 +200,8 @@ static void raise_unregistered(const struct host_survey *s)
 		      s->initiator, lun_names(f, luns), place(s, &f->path, where));
 }
 
+enum { LOCKED_OUT_GRACE_S = 10 }; /* hosts register their paths one by one */
+
 static void raise_locked_out(const struct host_survey *s)
 {
 	const struct disk_fault *f = &s->disks.locked_out;
@@ -209,7 +210,7 @@ static void raise_locked_out(const struct host_survey *s)
 
 	problem.critical = true;
 	problem.degree = MIN(f->luns, DEGREE_MAX);
-	problem.grace_s = MIN(s->boot_us / 1000000, LOCKED_OUT_MS / 1000);
+	problem.grace_s = MIN(s->boot_us / 1000000, LOCKED_OUT_GRACE_S);
 	problem_raise(problems_of(s), &problem,
 		      "%s cannot write to LUN %s. Its reservation key is registered only at other "
 		      "gateways.",
