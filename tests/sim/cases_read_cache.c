@@ -97,6 +97,21 @@ CASE(cache_follows_all_changes)
 	EXPECT(!is_hit(HOT));
 }
 
+/* It may reach the medium long before it ends. */
+CASE(write_from_before_the_cache_keeps_its_blocks_out)
+{
+	struct request *w;
+
+	log_in(NULL);
+	disk_hold(0, 1U << IO_WRITE);
+	w = send_write(host, 0, HOT, BLOCKS, 8);
+	read_slowly();
+	EXPECT(cached_bytes() && !is_hit(HOT) && !is_hit(HOT));
+	disk_hold(0, 0);
+	expect_good(w);
+	EXPECT(!is_hit(HOT) && is_hit(HOT));
+}
+
 CASE(read_from_before_a_drop_does_not_fill)
 {
 	struct request *r;

@@ -40,7 +40,7 @@ static bool enter_window(struct read_ahead *a, uint64_t len)
 
 	if (!d || !drive_has_window(d))
 		return true;
-	a->flow = &a->cache->flows[reactor_index(a->view->reactor)];
+	a->flow = &a->cache->views[reactor_index(a->view->reactor)].flow;
 	a->view->drive_commands++;
 	drive_enter(d, a->flow, &a->cmd.drive_request, len);
 	return drive_admit(d, a->flow, &a->cmd.drive_request, reactor_now());

@@ -64,6 +64,12 @@ static bool is_failing(struct read_cache *rc, const struct lu_view *p)
 	return p->value->v.failed || trouble_of(rc->lu->be) & troubles || io_errors_any(rc->lu);
 }
 
+/* Whether it knows of all changes in the backend. */
+static bool is_complete(const struct read_cache *rc)
+{
+	return rc->on && !rc->views_asked;
+}
+
 /* Returns whether rc->pages may be used. */
 static bool refresh(struct read_cache *rc, const struct lu_view *p)
 {
@@ -74,7 +80,7 @@ static bool refresh(struct read_cache *rc, const struct lu_view *p)
 	else if (epoch != rc->epoch)
 		drop_all(rc);
 	rc->epoch = epoch;
-	if (!rc->pages && rc->on && epoch && reactor_now() >= rc->suspended_until_ns)
+	if (!rc->pages && is_complete(rc) && epoch && reactor_now() >= rc->suspended_until_ns)
 		rc->pages = page_owner_new();
 	return rc->pages;
 }
@@ -89,10 +95,20 @@ static bool may_hit(struct read_cache *rc, const struct lu_view *p)
 	return refresh(rc, p) && has_succeeded_within(rc, READ_CACHE_HUNG_MS);
 }
 
-/*
- * All views must report their changes before any data enters. A change that has begun earlier then
- * drops its range when it ends.
- */
+static void track_earlier_changes(struct msg *m);
+
+static void ask_view(struct read_cache *rc, unsigned index)
+{
+	struct cache_view *v = &rc->views[index];
+
+	if (v->cache)
+		return;
+	v->cache = rc;
+	v->msg.fn = track_earlier_changes;
+	rc->views_asked++;
+	reactor_send(reactor_at(index), &v->msg);
+}
+
 static void set_on(struct read_cache *rc, bool on)
 {
 	const uint64_t now = reactor_now();
@@ -103,8 +119,11 @@ static void set_on(struct read_cache *rc, bool on)
 	__atomic_store_n(&rc->lu->be->was_cached, true, __ATOMIC_RELAXED);
 	drop_all(rc);
 	rc->watch = (struct drive_watch){ .since.at_ns = now, .slow_ns = now };
-	for (unsigned i = 0; i < reactor_count(); i++)
+	for (unsigned i = 0; i < reactor_count(); i++) {
 		__atomic_store_n(&rc->lu->views[i].caches, on, __ATOMIC_SEQ_CST);
+		if (on)
+			ask_view(rc, i);
+	}
 	log_info("event=read_cache lun=%s state=%s", rc->lu->id.name, on ? "on" : "off");
 }
 
@@ -132,11 +151,11 @@ bool cache_is_changing(const struct read_cache *rc, struct span range)
 	return false;
 }
 
-void cache_track(struct read_cache *rc, struct lu_cmd *c, bool fills)
+static void track_range(struct read_cache *rc, struct lu_cmd *c, struct span range, bool fills)
 {
 	struct cache_unit *u = &c->cache;
 
-	*u = (struct cache_unit){ .range = range_of(c),
+	*u = (struct cache_unit){ .range = range,
 				  .began_ns = reactor_now(),
 				  .changes = io_changes_medium(c->io.op),
 				  .fills = fills && rc->pages };
@@ -147,6 +166,28 @@ void cache_track(struct read_cache *rc, struct lu_cmd *c, bool fills)
 		invalidate(rc, u->range);
 	cds_list_add_tail(&u->link, &rc->units);
 	c->cache_role = CACHE_IN_DRIVE;
+}
+
+void cache_track(struct read_cache *rc, struct lu_cmd *c, bool fills)
+{
+	track_range(rc, c, range_of(c), fills);
+}
+
+/* Without the lock. These began before the cache was on, and may reach the medium at any time. */
+static void track_earlier_changes(struct msg *m)
+{
+	struct cache_view *v = caa_container_of(m, struct cache_view, msg);
+	struct read_cache *rc = v->cache;
+	struct lu_view *p = &rc->lu->views[v - rc->views];
+	struct lu_cmd *c;
+
+	pthread_mutex_lock(&rc->lock);
+	lu_view_for_each_active(c, p)
+		if (lu_cmd_writing(c) && c->cache_role == CACHE_UNTRACKED)
+			track_range(rc, c, (struct span){ c->scsi.io.off, c->scsi.io.len }, false);
+	v->cache = NULL;
+	rc->views_asked--;
+	pthread_mutex_unlock(&rc->lock);
 }
 
 struct cache_unit *cache_find_read(const struct read_cache *rc, uint64_t off)
@@ -217,7 +258,7 @@ void read_cache_end_unit(struct lu_cmd *c)
 	pthread_mutex_lock(&rc->lock);
 	if (is_failure(&c->io))
 		suspend(rc);
-	else
+	else /* one behind a barrier is not among its view's active commands */
 		invalidate(rc, range_of(c));
 	pthread_mutex_unlock(&rc->lock);
 }
@@ -437,7 +478,7 @@ bool read_cache_submit(struct lu_cmd *c)
 
 static struct read_cache *cache_make(struct lu *lu)
 {
-	struct read_cache *rc = calloc(1, sizeof(*rc) + reactor_count() * sizeof(*rc->flows));
+	struct read_cache *rc = calloc(1, sizeof(*rc) + reactor_count() * sizeof(*rc->views));
 	struct read_cache *other = NULL;
 
 	if (!rc)

@@ -18,7 +18,12 @@ struct read_cache {
 	struct cds_list_head units; /* struct cache_unit in the backend, oldest first */
 	struct drive_watch watch;
 	struct streams reads, writes;
-	struct drive_flow flows[]; /* of the read-ahead, by reactor_index(); no lock */
+	unsigned views_asked; /* that have not yet told which changes they have in the backend */
+	struct cache_view {
+		struct drive_flow flow; /* of the read-ahead; no lock */
+		struct msg msg;
+		struct read_cache *cache; /* while msg is on its way; otherwise NULL */
+	} views[];			  /* by reactor_index() */
 };
 
 /* ---- read_cache.c ---------------------------------------------------------------------------- */
