@@ -47,13 +47,17 @@ static struct outdated_lu describe(const struct opening *o)
 
 /* ---- closing --------------------------------------------------------------------------------- */
 
+void opening_stat_closed(struct opening *o)
+{
+	if (has_file_note(o) && backend_stat(o->be, o->l->path, &o->closed))
+		o->closed.st_mode = 0;
+}
+
 static int note_file(const struct opening *o)
 {
 	const struct noted_file file = noted_file(o);
-	struct stat st;
-	const int err = backend_stat(o->be, o->l->path, &st);
 
-	return err || !S_ISREG(st.st_mode) ? err : file_note_write(&file, &st);
+	return S_ISREG(o->closed.st_mode) ? file_note_write(&file, &o->closed) : 0;
 }
 
 static int note_image(const struct opening *o)

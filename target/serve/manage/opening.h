@@ -27,6 +27,7 @@ struct opening {
 	struct saved *saved_state;
 	struct saved_image img;	  /* the saved state, when the store is open */
 	enum tie_verdict verdict; /* the reason for -ESTALE */
+	struct stat closed;	  /* opening_stat_closed() */
 	bool offline_done;	  /* it is offline, and at most its identity is still missing */
 	bool known_as;		  /* the next is known, and hosts are told */
 	uint8_t uuid[16];
