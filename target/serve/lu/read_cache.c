@@ -253,13 +253,10 @@ void read_cache_end_unit(struct lu_cmd *c)
 		cache_untrack(rc, c);
 		return;
 	}
-	if (role == CACHE_SERVES || (!is_failure(&c->io) && !io_changes_medium(c->io.op)))
+	if (role == CACHE_SERVES || !is_failure(&c->io))
 		return;
 	pthread_mutex_lock(&rc->lock);
-	if (is_failure(&c->io))
-		suspend(rc);
-	else /* one behind a barrier is not among its view's active commands */
-		invalidate(rc, range_of(c));
+	suspend(rc);
 	pthread_mutex_unlock(&rc->lock);
 }
 
