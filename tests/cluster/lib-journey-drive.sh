@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Sourced by journey.sh: the page about whole drives. The LUN goes again, because the previous release cannot serve it.
+# Sourced by journey.sh: the page about whole drives.
 # shellcheck disable=SC2016 # guests expand their commands
 
 whole_drive() {
@@ -18,10 +18,8 @@ whole_drive() {
 	on s "[ \$(blkid -p -o value -s PTTYPE $drive) = gpt ]; [ -z \"\$(blkid -p -o value -s TYPE $drive)\" ]
 		[ \$(blkid -p -O 16777216 -o value -s LABEL $drive) = hosts ]"
 
-	say "the previous release refuses it; a wiped label is reported and repaired"
-	on s "dpkg-deb -x /hf/old/holdfast_old.deb /tmp/earlier
-		fails /tmp/earlier/usr/sbin/holdfastd --check 2>said; grep data_offset said; rm -r /tmp/earlier
-		wipefs --all --force $drive
+	say "a wiped label is reported and repaired"
+	on s "wipefs --all --force $drive
 		label_is_reported() { holdfast problem list | grep 'has lost its label'; }; soon label_is_reported
 		$(quoted whole-drives 'holdfast storage relabel LUN' LUN=drive)
 		soon holdfast status --check"
