@@ -12,7 +12,9 @@ class Remedies(ServerTest):
 
     def test_problems(self):
         ui = self.ui
-        holdfast("target", "add", "--force", f"{IQN}:open")
+        optional = "{user: anybody, secret: twelve-bytes-or-more, optional: on}"  # without it, only hosts with a secret are admitted
+        CONFIG.write_text(CONFIG.read_text().replace("\ntargets:\n", f"\ntargets:\n  - name: {IQN}:open\n    auth: {optional}\n"))
+        holdfast("reload", "--force")
         holdfast("lun", "add", "open", "spare", "path=/srv/holdfast/spare.img", "size=1M")
         holdfast("backup", "add", "job", "luns=spare", "to=/mnt/problems", "manual=on")
         holdfast("portal", "add", "--force", "storage2", "listen=10.99.0.5:3260")
