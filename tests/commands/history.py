@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import subprocess
+import threading
 
 import nexus
 from command import HANG_S, IQN, CommandTest, main, soon
@@ -215,6 +216,17 @@ class History(TwoNetworks, CommandTest):
 
     def test_journal_hangs(self):
         self.alert_despite(HOLD)
+
+    def test_the_history_has_an_event_that_is_still_being_written(self):
+        self.stored("events.0", '"start"')
+        self.injector.arm(HOLD, 1, "pwrite events.")
+        self.text("lun", "offline", "disk")
+        soon(self.injector.hit)
+        self.assertEqual(self.events("config"), [])  # the wait has a limit
+        release = threading.Timer(0.2, self.injector.release)
+        release.start()
+        self.addCleanup(release.join)
+        self.assertEqual(self.events("config"), ["lun"])
 
     def test_upgrade_while_the_journal_hangs(self):
         """The daemon continues in a new process, which the fixture must follow."""
