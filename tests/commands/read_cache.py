@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The read cache on a modelled drive: who gets one, what ends it, and what the administrator sees. tests/sim has its rules."""
+import fcntl
 import itertools
 import os
 import pathlib
@@ -102,6 +103,15 @@ class Cache(CommandTest):
         before = self.cache()
         self.text("upgrade")
         self.assertEqual(self.cache(), before | {"bytes": 0})
+        self.warm_up()
+
+    def test_the_cache_returns_after_a_refused_upgrade(self):
+        self.warm_up()
+        directory = os.open(self.dir, os.O_RDONLY)
+        self.addCleanup(os.close, directory)
+        fcntl.flock(directory, fcntl.LOCK_EX)  # as a command that edits the configuration
+        self.assertIn("a change of the configuration is under way", self.answer(cmd="upgrade")["error"])
+        self.assertEqual(self.cache()["bytes"], 0)
         self.warm_up()
 
 
