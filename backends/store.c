@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "backends/blockdev.h"
+#include "backends/incomplete_file.h"
 #include "backends/label.h"
 
 /* A file with a label is served, and image_look() reports it. A bad sector is no label. */
@@ -30,6 +31,18 @@ static int check_labelled(const struct store *s, uint64_t whole_size, enum store
 	return check == STORE_STRICT && whole_size < label.device_size ? -ERANGE : 0;
 }
 
+static int measure_file(struct store *s, enum store_check check)
+{
+	struct incomplete_header header;
+	const int err = incomplete_file_read(s->fd, s->size, &header);
+
+	if (err)
+		return err == -ENODATA ? 0 : err;
+	s->incomplete = true;
+	s->size = header.size;
+	return check == STORE_UNCHECKED ? 0 : -EINPROGRESS;
+}
+
 int store_attach(struct store *s, int fd, struct store_place place, enum store_check check)
 {
 	uint64_t whole_size;
@@ -43,6 +56,8 @@ int store_attach(struct store *s, int fd, struct store_place place, enum store_c
 	if (s->device && blockdev_size(fd, &whole_size))
 		return -errno;
 	s->size = place.offset ? label_capacity(whole_size, place.offset) : whole_size;
+	if (S_ISREG(st.st_mode) && !place.offset)
+		return measure_file(s, check);
 	if (check == STORE_UNCHECKED)
 		return 0;
 	return place.offset ? check_labelled(s, whole_size, check) : check_bare(s, place);
@@ -81,7 +96,9 @@ const char *store_error_text(int err)
 		return "it has Holdfast's label, and the key data_offset does not match that "
 		       "(expected the value that the LUN was given, usually 16M)";
 	case -EPROTO:
-		return "it has the label of a later version of Holdfast";
+		return "it has the label or the trailer of a later version of Holdfast";
+	case -EINPROGRESS:
+		return "it is still being restored, and lacks data";
 	case -ERANGE:
 		return "it is smaller than its label says (expected its former size)";
 	default:

@@ -19,9 +19,9 @@
 #define STORE_IMAGE_ADVICE "Remove the key only if the file is no image of the whole labelled drive"
 
 enum store_check {
-	STORE_STRICT,	 /* the label must agree with the offset */
+	STORE_STRICT,	 /* the label must agree with the offset, and a file must be complete */
 	STORE_SALVAGE,	 /* the same, unless it is missing or unreadable */
-	STORE_UNCHECKED, /* nothing is read: only the size matters, or all is overwritten */
+	STORE_UNCHECKED, /* no data is read: only the size matters, or all is overwritten */
 };
 
 /* Where a disk is. config_place() returns that of a LUN. */
@@ -34,6 +34,7 @@ struct store_place {
 struct store {
 	int fd; /* the owner closes it */
 	bool device;
+	bool incomplete;       /* it lacks blocks (incomplete_file.h) */
 	uint64_t offset, size; /* of the disk in fd */
 };
 
@@ -41,8 +42,9 @@ struct store {
  * flags: of open(2). After an error, s->fd is -1. Besides the errors of system calls:
  *  -ENODATA	 the label is missing;
  *  -EMEDIUMTYPE the label has another offset, or a bare device has one;
- *  -EPROTO	 the label has a later format;
- *  -ERANGE	 the device is smaller than its label says.
+ *  -EPROTO	 the label, or the trailer of an incomplete file, has a later format;
+ *  -ERANGE	 the device is smaller than its label says;
+ *  -EINPROGRESS the file is incomplete. store_attach() has set *s all the same.
  */
 int store_open(struct store *s, struct store_place place, int flags, enum store_check check);
 /* The same for a descriptor that is open already, and stays so. */

@@ -43,6 +43,9 @@ static int grow_check(struct backend *be, const struct file *f, uint64_t has, ui
 			"%s has %llu bytes now, and hosts were told of %llu; a disk that "
 			"is served does not get smaller",
 			f->path, (ull)want, (ull)be->caps.size);
+	if (want > be->caps.size && backend_is_incomplete(be))
+		return backend_fail(be, -EINVAL, "%s cannot grow until its restore is complete",
+				    f->path);
 	if (want % f->block_size)
 		return backend_fail(be, -EINVAL, "%llu bytes are no whole number of %u-byte blocks",
 				    (ull)want, f->block_size);

@@ -47,6 +47,7 @@ bool config_is_lost(const char *cloning); /* which may be NULL */
 #define CONFIG_MOVING_SUFFIX ".part-"
 /* The kind of the job that copies a disk which stays online. */
 #define CONFIG_MOVING_JOB    "storage replace"
+#define CONFIG_RESTORING_JOB "live restore" /* backup/live_restore.h */
 bool config_is_moving(const char *cloning);
 /* In any target; or NULL. */
 const struct config_lun *config_lun_named(const struct config *c, const char *name);

@@ -88,6 +88,9 @@ static void look_file(struct asked *a)
 		f->denied = errno;
 	if (S_ISREG(f->st.st_mode)) {
 		f->size = (uint64_t)f->st.st_size;
+		if (fd >= 0 && !store_attach(&store, fd, a->place, STORE_UNCHECKED) &&
+		    store.incomplete)
+			f->size = store.size;
 		f->missing = have < f->size ? f->size - have : 0;
 	} else if (fd >= 0 && S_ISBLK(f->st.st_mode)) {
 		f->label_err = store_attach(&store, fd, a->place, STORE_STRICT);

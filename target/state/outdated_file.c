@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "scsi/wire.h"
+#include "backends/incomplete_file.h"
 #include "target/runtime/base/hex.h"
 #include "target/state/close_note.h"
 #include "target/state/state_file.h"
@@ -254,8 +255,8 @@ int admitted_list_expire(const struct outdated_place *p, const char *file)
 	char path[PATH_MAX];
 	struct stat st, list;
 
-	if (stat(file, &st) || !S_ISREG(st.st_mode) || stat(path_of(p, "admitted", path), &list) ||
-	    file_times_match(st.st_mtim, list.st_mtim))
+	if (stat(file, &st) || !S_ISREG(st.st_mode) || incomplete_file_fits((uint64_t)st.st_size) ||
+	    stat(path_of(p, "admitted", path), &list) || file_times_match(st.st_mtim, list.st_mtim))
 		return 0;
 	return admitted_list_store(p, &(struct outdated_list){ 0 });
 }

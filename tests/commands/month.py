@@ -132,4 +132,5 @@ class Rules(unittest.TestCase):
             self.assertRaises(ValueError, explained, "# Changes\n\n## Unreleased\n\n## 1.1\n\n## 1.0\n", release)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -2,6 +2,7 @@
 /* Commands for backups. All but "backup list" start a job, which "snapshot job" polls. */
 #include "target/backup/backup.h"
 #include "target/backup/live_move.h"
+#include "target/backup/live_restore.h"
 #include "target/config/config_text.h"
 #include "target/admin/control/control_rq.h"
 #include "target/admin/health/problem_list.h"
@@ -69,12 +70,38 @@ json_t *control_backup_restore(struct control_request *rq)
 					 .overwrite = rq->force || rq->dry_run,
 					 .new_device = control_flag(rq, "new_device"),
 					 .new_identity = control_flag(rq, "new_identity"),
+					 .serve_early = control_flag(rq, "serve_early"),
 					 .no_snapshot = control_flag(rq, "no_snapshot") };
 	struct error e;
 	uint64_t job;
 
 	return backup_start_restore(&what, &into, &job, &e) ? control_snapshot_error(&e)
 							    : started(rq, job);
+}
+
+json_t *control_backup_resume(struct control_request *rq)
+{
+	struct snapshot_set *s = rq->lu->snapshots;
+	const bool accepts = control_flag(rq, "accept_data_loss");
+	struct error e;
+
+	if (accepts ? live_restore_accept_loss(s, rq->force, &e) : live_restore_resume(s, &e))
+		return control_snapshot_error(&e);
+	if (accepts)
+		log_info("event=admin cmd=\"%s\" lun=%s accept_data_loss=1 uid=%d pid=%d",
+			 rq->cmd->name, rq->lu->id.name, (int)rq->who->uid, (int)rq->who->pid);
+	return control_answer(json_object());
+}
+
+json_t *control_backup_relocate(struct control_request *rq)
+{
+	const struct backup_request what = { control_text(rq, "source") ?: "" };
+	struct error e;
+	uint64_t job;
+
+	return backup_start_relocation(&what, rq->lu->snapshots, &job, &e)
+		       ? control_snapshot_error(&e)
+		       : started(rq, job);
 }
 
 static struct backup_move move_of(const struct control_request *rq)

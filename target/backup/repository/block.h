@@ -11,7 +11,7 @@ enum {
 	BLOCK_BYTES = 64 << 10, /* the last block of a disk is padded with zeroes */
 	TABLE_BLOCKS = BLOCK_BYTES / 8,
 	TABLE_BYTES = TABLE_BLOCKS * BLOCK_BYTES, /* of the disk, that one table describes */
-	VIEW_BLOCKS_MAX = 16,			  /* in one request of view.h */
+	VIEW_BLOCKS_MAX = 16,			  /* in one request of a temporary LUN */
 	VERSION_NAME_MAX = 32,			  /* bytes, with the NUL */
 };
 #define BACKUP_SIZE_MAX (UINT64_C(1) << 50) /* of a disk */

@@ -142,7 +142,7 @@ static bool load_group(struct view *w, uint64_t number)
 }
 
 /* The blocks are in one group. */
-static int send_blocks(struct view *w, uint64_t first, unsigned count)
+static int send_blocks(struct view *w, uint64_t first, unsigned count, bool joins)
 {
 	struct layer_block *blocks = &w->group[first % GROUP_BLOCKS];
 	const bool known = load_group(w, first / GROUP_BLOCKS);
@@ -158,6 +158,8 @@ static int send_blocks(struct view *w, uint64_t first, unsigned count)
 			f.type = FRAME_ZERO;
 		else if (known && layer_block_read(&blocks[i], first + i, w->layers.buf))
 			f.type = FRAME_DATA;
+		for (; joins && f.type == FRAME_ZERO && i + 1 < count && !blocks[i + 1].file; i++)
+			f.count++;
 		f.len = f.type == FRAME_DATA ? BLOCK_BYTES : 0;
 		err = link_send(w->link, &f);
 	}
@@ -187,12 +189,12 @@ static int serve_request(struct view *w)
 	if (f.type == FRAME_JSON)
 		return link_send_json(w->link, json_pack("{s:{s:i, s:b}}", "state", "tables",
 							 w->state, "gone", is_gone(w)));
-	if (f.type != FRAME_ZERO || f.count > VIEW_BLOCKS_MAX || f.offset > blocks ||
+	if (f.type != FRAME_ZERO || f.count > TABLE_BLOCKS || f.offset > blocks ||
 	    f.count > blocks - f.offset)
 		return -EPROTO;
 	for (uint64_t at = f.offset, end = at + f.count, n; !err && at < end; at += n) {
 		n = min_u64(end - at, GROUP_BLOCKS - at % GROUP_BLOCKS);
-		err = send_blocks(w, at, (unsigned)n);
+		err = send_blocks(w, at, (unsigned)n, f.count > VIEW_BLOCKS_MAX);
 	}
 	return err;
 }

@@ -101,6 +101,8 @@ int mirror_new(struct lu *lu, struct store_place to, struct mirror **out, struct
 		obstacle = "is neither a file nor a device";
 	else if (backend_busy(lu->be) || __atomic_load_n(&lu->closing, __ATOMIC_ACQUIRE))
 		obstacle = "is not served";
+	else if (backend_is_incomplete(lu->be))
+		obstacle = "is still being restored";
 	else if (find_mirror(lu))
 		obstacle = "is being moved already";
 	*out = obstacle ? NULL : mirror_alloc(lu, to);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backends/incomplete_file.h"
 #include "target/config/config_lookup.h"
 #include "target/runtime/base/random.h"
 #include "target/runtime/log/log.h"
@@ -57,7 +58,10 @@ static int note_file(const struct opening *o)
 {
 	const struct noted_file file = noted_file(o);
 
-	return S_ISREG(o->closed.st_mode) ? file_note_write(&file, &o->closed) : 0;
+	/* The restore of an incomplete file goes on while it is closed. */
+	if (!S_ISREG(o->closed.st_mode) || incomplete_file_fits((uint64_t)o->closed.st_size))
+		return 0;
+	return file_note_write(&file, &o->closed);
 }
 
 static int note_image(const struct opening *o)

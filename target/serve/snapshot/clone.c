@@ -12,6 +12,7 @@
 
 #include "backends/file/file_cow.h"
 #include "backends/file/file_delete.h"
+#include "backends/incomplete_file.h"
 #include "target/runtime/base/path.h"
 #include "target/runtime/log/log.h"
 #include "target/serve/snapshot/restore.h"
@@ -59,6 +60,15 @@ static int open_temporary(const char *dir, const char *path, char source[PATH_MA
 	return fd;
 }
 
+static int defer_data(const struct snapshot_reader *r, const struct restore *t, struct error *e)
+{
+	const int err = incomplete_file_create(t->to.fd, t->to.size, r->deferred)
+				?: fdatasync(t->to.fd) ? -errno
+						       : 0;
+
+	return err ? error_set_io(e, err, "write", t->name) : 0;
+}
+
 static int fill(struct snapshot_reader *r, struct restore *t, const char *source, struct error *e)
 {
 	int err;
@@ -71,7 +81,7 @@ static int fill(struct snapshot_reader *r, struct restore *t, const char *source
 	err = snapshot_restore_may_go_on(t, e);
 	if (err || t->job->rq.dry_run)
 		return err;
-	err = snapshot_restore(r, t, e);
+	err = r->deferred ? defer_data(r, t, e) : snapshot_restore(r, t, e);
 	if (err)
 		return err;
 	if (linkat(AT_FDCWD, source, AT_FDCWD, t->name, AT_SYMLINK_FOLLOW))

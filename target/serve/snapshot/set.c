@@ -16,6 +16,7 @@
 #include "target/serve/qos/drive_turn.h"
 #include "target/serve/snapshot/provider.h"
 #include "target/state/state_file.h"
+#include "target/state/state_io.h"
 
 enum { UNSCHEDULED_WARNING_S = 24 * 3600 }; /* of lost history that no schedule replaces */
 
@@ -190,6 +191,36 @@ static bool reclaimed_path(const struct snapshot_set *s, char out[PATH_MAX])
 	return !s->provider->remote;
 }
 
+/* The disk of an offline LUN may hang, so only its record is looked up. */
+static int find_restore(struct snapshot_set *s, struct error *e)
+{
+	char name[STATE_NAME_MAX], path[PATH_MAX];
+	int err;
+
+	if (s->l->online && s->lu && backend_is_incomplete(s->lu->be)) {
+		s->restore = SNAPSHOT_RESTORE_INCOMPLETE;
+		return 0;
+	}
+	state_name(name, s->uuid, SNAPSHOT_RESTORING);
+	(void)snprintf(path, sizeof(path), "%s/%s", s->state_dir, name);
+	err = state_lookup(path);
+	if (!err)
+		s->restore = s->l->online ? SNAPSHOT_RESTORE_PINNED : SNAPSHOT_RESTORE_INCOMPLETE;
+	return err && err != -ENOENT && !s->l->online ? error_set_io(e, err, "find", path) : 0;
+}
+
+bool snapshot_set_is_incomplete(const struct snapshot_set *s)
+{
+	return s && s->restore == SNAPSHOT_RESTORE_INCOMPLETE;
+}
+
+int snapshot_incomplete(const struct snapshot_set *s, struct error *e)
+{
+	return error_set(e, -EINPROGRESS, "refused",
+			 "wait until it has all its data: 'holdfast job list' shows the progress",
+			 "LUN %s is still being restored", s->l->name);
+}
+
 int snapshot_set_open(struct snapshot_set *s, const uint8_t uuid[16], struct error *e)
 {
 	char path[PATH_MAX];
@@ -201,7 +232,8 @@ int snapshot_set_open(struct snapshot_set *s, const uint8_t uuid[16], struct err
 	pthread_mutex_lock(&sets_lock);
 	memcpy(s->uuid, uuid, sizeof(s->uuid));
 	pthread_mutex_unlock(&sets_lock);
-	err = s->provider->open ? s->provider->open(s, e) : 0;
+	err = s->l->path ? find_restore(s, e) : 0;
+	err = err ?: s->provider->open ? s->provider->open(s, e) : 0;
 	if (!err)
 		after_intent_load(s);
 	if (reclaimed_path(s, path) && !stat(path, &st))
@@ -228,6 +260,7 @@ bool snapshot_set_mark_closed(struct snapshot_set *s)
 	if (s->state == SNAPSHOT_SET_NEW)
 		completion_signal(&s->begun);
 	s->state = SNAPSHOT_SET_CLOSED;
+	s->restore_cancel = true;
 	pthread_mutex_unlock(&s->lock);
 	pthread_mutex_unlock(&sets_lock);
 	return was_open;

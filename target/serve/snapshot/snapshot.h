@@ -129,6 +129,10 @@ void snapshot_set_put(struct snapshot_set *s); /* also NULL */
 
 /* ---- queries --------------------------------------------------------------------------------- */
 
+/* The kind of a LU's record in state_dir while its restore depends on a backup. */
+#define SNAPSHOT_RESTORING "restoring"
+/* Whether the disk is still being restored, and lacks blocks. s may be NULL. Any thread. */
+bool snapshot_set_is_incomplete(const struct snapshot_set *s);
 /* Whether the data of an offline LUN was replaced since it was served. Any thread. */
 bool snapshot_set_is_replaced(const struct snapshot_set *s);
 /* Finds that out for an earlier replacement, after snapshot_set_open(). May block. */
@@ -187,6 +191,7 @@ struct snapshot_request {
 	bool new_device;   /* restore: it need not be the device that was served */
 	bool new_identity; /* restore: the store may have been served with another UUID */
 	bool use_reserve;  /* restore: a new file may take the space of snapshots.reserve */
+	bool serve_early;  /* restore: a new file gets its data later (backup/live_restore.h) */
 	bool no_snapshot;  /* rollback: the present data is not kept as a snapshot */
 	bool resize;	   /* rollback: a file or image gets the size of the snapshot */
 	/* create: for each set 0, or an id. A temporary one preserves only changes since that. */

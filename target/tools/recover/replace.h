@@ -43,7 +43,7 @@
 struct replace_dialog {
 	void (*progress)(void *arg, uint64_t done, uint64_t total); /* bytes of one disk */
 	void (*warn)(void *arg, const char *text);
-	void (*finished)(void *arg, const char *lun, bool moved); /* otherwise restored */
+	void (*finished)(void *arg, const json_t *lun); /* as `restored` in recover.h */
 	/* Whether the unreadable ranges of this LUN of the plan may get older data. */
 	bool (*accepts_loss)(void *arg, const json_t *lun);
 	bool loss_accepted; /* in advance, so that is not called */

@@ -145,14 +145,14 @@ static bool replace_disk(struct replacement *p, struct replace_disk *d, struct t
  * A cluster needs its witness before any other disk. One that stays online moves last, because the
  * other copies would delay it on the new drive.
  */
-enum turn { TURN_WITNESS, TURN_DATA, TURN_LIVE_WITNESS, TURN_UNREADABLE, TURNS };
+enum turn { TURN_WITNESS, TURN_EARLY, TURN_DATA, TURN_LIVE_WITNESS, TURN_UNREADABLE, TURNS };
 
 static bool has_turn(const struct replacement *p, const struct replace_disk *d, enum turn turn)
 {
 	if (turn == TURN_UNREADABLE)
 		return d->moves && is_waiting(p, d) && !json_object_get(d->item, "error");
 	if (!d->witness)
-		return turn == TURN_DATA;
+		return turn == (recover_serves_early(p->r, d->item) ? TURN_EARLY : TURN_DATA);
 	return turn == (d->live ? TURN_LIVE_WITNESS : TURN_WITNESS);
 }
 
@@ -168,7 +168,7 @@ static void replace_disks(struct replacement *p, json_t *failures)
 				txn_fail(&e, TXN_TIMEOUT, "interrupted");
 			else if (turn == TURN_UNREADABLE ? finish_move(p, d, &e)
 							 : replace_disk(p, d, &e))
-				p->dialog->finished(p->r->daemon->arg, d->name, d->moves);
+				p->dialog->finished(p->r->daemon->arg, d->item);
 			recover_report_lun(d->item, &e, failures);
 		}
 }

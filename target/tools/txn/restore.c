@@ -138,11 +138,13 @@ static bool write_data(struct sequence *s, struct txn_error *e)
 	}
 	if (txn_jobs_await_lun(s->options, r->name, e))
 		run_job(s, "backup restore",
-			json_pack("{s:s, s:b, s:b, s:b, s:b, s:o*, s:o*}", "lun", r->name, "force",
-				  s->options->force, "dry_run", s->options->dry_run, "no_snapshot",
-				  r->no_snapshot, "new_device", given_key(r, "path") != NULL,
-				  "salvage", r->salvage ? json_true() : NULL, "rehearsal",
-				  r->rehearsal ? json_true() : NULL),
+			json_pack("{s:s, s:b, s:b, s:b, s:b, s:o*, s:o*, s:o*}", "lun", r->name,
+				  "force", s->options->force, "dry_run", s->options->dry_run,
+				  "no_snapshot", r->no_snapshot, "new_device",
+				  given_key(r, "path") != NULL, "salvage",
+				  r->salvage ? json_true() : NULL, "rehearsal",
+				  r->rehearsal ? json_true() : NULL, "serve_early",
+				  r->serve_early ? json_true() : NULL),
 			e);
 	s->fill.no_data = e->kind == TXN_REFUSED || e->kind == TXN_NEEDS_FORCE;
 	return !e->kind;
@@ -494,12 +496,13 @@ static void describe_loss(struct txn *t, const struct sequence *s)
 static void describe_outcome(struct txn *t, const struct sequence *s)
 {
 	const char *name = s->r->name, *kept = json_get_text(s->job, "result"), *key;
+	const char *done = s->r->serve_early ? "began to restore" : "restored";
 	const bool dry_run = s->options->dry_run;
 	json_t *value;
 
 	json_put_string(t->result, "version", json_get_text(s->manifest, "name"));
 	json_put_string(t->result, "snapshot", *kept ? kept : NULL);
-	txn_note(t, "%s LUN %s from %s@%s", dry_run ? "would restore" : "restored", name, s->r->lun,
+	txn_note(t, "%s LUN %s from %s@%s", dry_run ? "would restore" : done, name, s->r->lun,
 		 json_get_text(s->manifest, "name"));
 	if (s->r->salvage)
 		describe_loss(t, s);
@@ -553,7 +556,7 @@ bool txn_restore(struct txn *t, const char *path, const struct txn_options *opti
 	const bool takes_offline = r->online && !is_copy(r) && (options->force || options->dry_run);
 
 	txn_init(t, options);
-	if (load_versions(&s, options->dry_run, &t->error) &&
+	if (load_versions(&s, options->dry_run && !r->serve_early, &t->error) &&
 	    (!takes_offline || await_hosts(&s, &t->error)) && txn_fill(t, path, options, &s.fill) &&
 	    (s.fill.mode == FILL_IN_PLACE || options->dry_run || r->stay_offline ||
 	     txn_verify_served(t, "its data is restored")))

@@ -7,6 +7,6 @@
 
 cli_change_fn cli_backup_add, cli_backup_set, cli_backup_remove, cli_backup_run, cli_backup_list;
 cli_change_fn cli_backup_verify, cli_backup_restore, cli_backup_delete, cli_backup_key,
-	cli_backup_serve, cli_backup_open, cli_backup_close;
+	cli_backup_serve, cli_backup_open, cli_backup_close, cli_backup_resume;
 
 #endif

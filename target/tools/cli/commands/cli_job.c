@@ -42,6 +42,36 @@ void cli_job_clear(struct cli_job *j)
 	cli_progress_clear(&j->line);
 }
 
+void cli_job_notice(void *job, const char *text)
+{
+	json_t *string = json_text(text);
+	char line[1024];
+
+	cli_job_clear(job);
+	cli_notice("%s", cli_text(string, CLI_TEXT, line, sizeof(line)));
+	json_decref(string);
+}
+
+void cli_job_announce_early(struct cli_job *j, const char *lun)
+{
+	struct txn_error ignored = { TXN_OK };
+	json_t *status;
+	struct txn t;
+
+	txn_init(&t, &j->options);
+	status = txn_request_lun(&t, "lun list", lun, &ignored);
+	txn_end(&t);
+	cli_job_clear(j);
+	if (txn_string_is(status, "state", "offline"))
+		cli_notice("LUN %s can be served now. When every host has detached it, or was "
+			   "restarted, run 'holdfast lun online %s' in another shell",
+			   lun, lun);
+	else
+		cli_notice("LUN %s is served now, and gets the rest of its data meanwhile", lun);
+	txn_error_free(&ignored);
+	json_decref(status);
+}
+
 /* Once for each text. */
 static void print_warning(struct cli_job *j, json_t *warning)
 {
