@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The read cache on a modelled drive: who gets one, what ends it, and what the administrator sees. tests/sim has its rules."""
-import fcntl
 import itertools
 import os
 import pathlib
+import socket
 import subprocess
 import sys
 
@@ -106,11 +106,16 @@ class Cache(CommandTest):
         self.warm_up()
 
     def test_the_cache_returns_after_a_refused_upgrade(self):
+        """The client leaves while the upgrade waits for a job. Until then, no other job is accepted."""
+        self.text("lun", "add", "kvm", "file", "size=1M", f"snapshots.before=until test -e {self.dir}/go; do sleep .01; done")
         self.warm_up()
-        directory = os.open(self.dir, os.O_RDONLY)
-        self.addCleanup(os.close, directory)
-        fcntl.flock(directory, fcntl.LOCK_EX)  # as a command that edits the configuration
-        self.assertIn("a change of the configuration is under way", self.answer(cmd="upgrade")["error"])
+        self.request(cmd="snapshot create", luns=["file"], snapshot="s")
+        with socket.socket(socket.AF_UNIX) as client:
+            client.connect(str(self.socket))
+            client.sendall(b'{"cmd": "upgrade"}\n')
+            soon(lambda: "upgrade" in self.answer(cmd="snapshot create", luns=["file"], snapshot="s").get("error", ""))
+        (self.dir / "go").touch()
+        soon(lambda: "its client has gone" in self.daemon.text())
         self.assertEqual(self.cache()["bytes"], 0)
         self.warm_up()
 
