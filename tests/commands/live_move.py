@@ -329,23 +329,118 @@ class Files(LiveTest):
             self.finish(command, -signal.SIGKILL)
             self.assertIn("is being moved to", self.start(f"second={self.new}/third.img")["error"]["message"])
 
-    def test_an_upgrade(self):
+    def interrupt(self, event):
+        """Hosts write before and after it. Returns the partial file."""
         with self.writing():
             command = self.start_and_hold(self.moved)
             command.kill()
             self.finish(command, -signal.SIGKILL)
-            self.text("upgrade")
-        self.assert_unmoved()
+        [part] = self.new.glob("*.part-*")
+        event(part)
+        return part
+
+    def assert_resumes(self, part):
+        inode = part.stat().st_ino
         with self.writing():
-            self.assertEqual(self.recover(self.moved), "moved")
+            soon(lambda: [job["done"] for job in self.jobs()] == [self.SIZE])
+            self.assertEqual(self.attempt(self.moved).status, 0)
+        self.assertEqual((self.new / "second.img").stat().st_ino, inode)
         self.assert_served_from(self.new / "second.img")
 
-    def test_the_daemon_stops(self):
-        command = self.start_and_hold(self.moved)
-        command.kill()
-        self.finish(command, -signal.SIGKILL)
+    def restart(self, meanwhile=lambda: None):
         self.stop()
+        meanwhile()
         self.start_daemon()
+
+    def test_an_upgrade(self):
+        """The copy is slow enough to be under way, and the command follows it."""
+        self.text("lun", "set", "second", "filters=fault:op=read,ms=700")
+        with self.writing():
+            command = self.in_background("--plan", self.plan(self.moved)["id"], self.moved)
+            self.await_while_running(command, lambda: any(job["done"] for job in self.jobs()))
+            inode = next(self.new.glob("*.part-*")).stat().st_ino
+            self.text("upgrade")
+            self.finish(command, 0)
+        self.assertEqual((self.new / "second.img").stat().st_ino, inode)
+        self.assert_served_from(self.new / "second.img")
+
+    def test_an_upgrade_without_the_command(self):
+        self.assert_resumes(self.interrupt(lambda _: self.text("upgrade")))
+
+    def test_the_daemon_stops(self):
+        def name_and_restart(_):
+            for command in ["can-stop"], ["upgrade", "--dry-run"]:
+                self.assertIn("LUN second is being moved", self.holdfast(*command).out)
+            self.assertIn("discards its copy", self.text("lun", "set", "--dry-run", "second", "direct=off"))
+            self.restart()
+            self.restart()
+        self.assert_resumes(self.interrupt(name_and_restart))
+
+    def test_a_copy_does_not_resume_after_a_change(self):
+        def overwrite(path):
+            with open(path, "r+b") as file:
+                file.write(self.expected[:512])
+
+        for reason, change in (("disk was changed", lambda _: overwrite(self.data / "second.img")), ("it was changed", overwrite),
+                               ("No such file", os.unlink)):
+            with self.subTest(reason):
+                self.interrupt(lambda part, how=change: self.restart(lambda: how(part)))
+                soon(lambda r=reason: r in self.daemon.text())
+                self.text("host", "admit", "--all")
+                self.assert_unmoved()
+
+    def test_a_copy_does_not_resume_after_a_crash(self):
+        self.interrupt(lambda _: (self.restart(), self.daemon.kill(), self.start_daemon()))
+        with self.writing():
+            self.assertEqual(self.recover(self.moved), "moved")
+        self.assertEqual(self.daemon.text().count('cmd="lun mirror"'), 2)
+        self.assert_served_from(self.new / "second.img")
+
+    def test_the_stored_note(self):
+        """Format 1."""
+        def rewrite(part):
+            [note] = (path for path in self.state_dir.glob("*.successor") if "moving" in path.read_text())
+            copy, disk = part.stat(), (self.data / "second.img").stat()
+            copied = note.read_text().split()[4]
+            self.assertEqual(note.read_text(),
+                             f"holdfast moving 1\n{self.SIZE} {copied} 0 0 {copy.st_ino} {copy.st_mtime_ns} {disk.st_mtime_ns}\n{part}\n")
+        self.assert_resumes(self.interrupt(lambda part: self.restart(lambda: rewrite(part))))
+
+    def test_a_write_fails_on_the_old_drive(self):
+        """A part of it is there nevertheless."""
+        self.text("lun", "set", "second", f"filters={self.slow_reads()}|fault:op=write,off={BLOCK},len=512,err=ENOSPC")
+        command = self.start_and_hold(self.moved)
+        self.expected[BLOCK:BLOCK + 512] = b"\x09" * 512
+        with open(self.data / "second.img", "r+b") as file:
+            os.pwrite(file.fileno(), b"\x09" * 512, BLOCK)
+        session = self.login("a")
+        with self.assertRaises(AssertionError):
+            self.does(session, "second", "fill", BLOCK // 512, BLOCK, 9)
+        self.finish(command, 0)
+        self.assert_served_from(self.new / "second.img")
+
+    def test_a_write_does_not_wait_for_the_old_drive(self):
+        """The read of its piece hangs."""
+        command = self.start_and_hold(self.moved)
+        at = self.SIZE // 4 + BLOCK
+        self.write("second", at, BLOCK, 9)
+        self.expected[at:at + BLOCK] = b"\x09" * BLOCK
+        self.finish(command, 0)
+        self.assert_served_from(self.new / "second.img")
+
+    def test_a_write_is_merged_into_a_piece_that_was_read_before(self):
+        self.text("lun", "set", "second", "filters=delay:op=read,ms=1000,after")
+        command = self.in_background("--plan", self.plan(self.moved)["id"], self.moved)
+        with self.writing():
+            self.finish(command, 0)
+        self.assert_served_from(self.new / "second.img")
+
+    def test_the_new_drive_hangs_while_no_host_writes(self):
+        injector = self.inject_into_daemon()
+        injector.arm(HOLD, 2, "pwrite .part-")
+        self.assertIn("has not responded for 30 s", self.start(self.moved)["error"]["message"])
+        injector.disarm()
+        soon(lambda: not list(self.new.glob("second*")))
         self.assert_unmoved()
 
     def test_the_lun_grows_or_is_reopened(self):
@@ -414,13 +509,9 @@ class Files(LiveTest):
         with self.assertRaisesRegex(AssertionError, f"^{RESERVATION_CONFLICT} != 0"):
             self.does(self.login("b"), "second", "fill", 0, 512, 7)
 
-    def test_a_bad_block_of_a_disk_in_use(self):
+    def test_a_bad_block_takes_no_disk_offline(self):
         self.text("lun", "set", "second", f"filters=fault:op=read,off={M},len=512")
-        self.stop()
-        self.enterContext(mock.patch.dict(os.environ, HOLDFAST_QUIET_MS="60000"))
-        self.start_daemon()
-        with self.writing():
-            self.assertRegex(self.start(self.moved)["error"]["message"], "cannot read the old storage.*offline")
+        self.assertRegex(self.start(self.moved)["error"]["message"], "cannot read the old storage.*offline")
         self.assertEqual((self.states(), list(self.new.glob("second*"))), (["ready"] * 3, []))
 
     def test_the_switch_waits_for_a_snapshot(self):
@@ -581,7 +672,7 @@ class Offered(LiveTest):
         self.assertEqual(self.json("token", "list")["tokens"][0]["directory"], str(self.new))
 
     def test_what_ends_an_offer(self):
-        """After each, the copy could lack data."""
+        """A write that fails may have changed the disk, so the copy gets what the disk has then."""
         def fail_a_write():
             session = self.login("a")
             self.ask(session, "second", "00")
@@ -591,9 +682,8 @@ class Offered(LiveTest):
         self.offer()
         self.assertEqual(self.answer(cmd="lun mirrored", lun="second", path=f"{self.data}/disk.img").get("code"), "refused")
         fail_a_write()
-        self.assertEqual(list(self.state_dir.glob("*.successor")), [])
-        soon(lambda: not self.jobs())
-        self.offer()
+        self.assertEqual((len(list(self.state_dir.glob("*.successor"))), len(self.jobs())), (1, 1))
+        self.assertTrue((self.new / "second.img").read_bytes() == (self.data / "second.img").read_bytes())
         self.text("lun", "offline", "--force", "second")
         self.await_luns()
         self.assertEqual(list(self.state_dir.glob("*.successor")), [])

@@ -35,6 +35,7 @@ static void lun_now(struct impact_lun *f, const struct lu *lu)
 	f->replaced = troubles & 1U << TROUBLE_REPLACED;
 	snapshot_set_summary(lu->snapshots, &snapshots);
 	f->rolling_back = snapshots.rolling_back;
+	f->moving = mirror_is_copying(lu);
 }
 
 /* The questions for the disks, and where their answers go. */

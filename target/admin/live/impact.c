@@ -409,6 +409,10 @@ static void check_lun(const struct run *r, int at)
 
 	if (a->online && closes)
 		check_data(r, at);
+	if (r->now.facts[at].moving &&
+	    (closes || a->size < r->next.t->luns[r->successors[at].at].size))
+		emit_lun(r, at,
+			 (struct impact){ .kind = IMPACT_MOVE_ENDS, .verdict = IMPACT_NAMED });
 	if (closes && r->now.facts[at].rolling_back)
 		emit_lun(r, at,
 			 (struct impact){

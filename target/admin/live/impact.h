@@ -42,6 +42,7 @@ struct impact_lun {
 	bool standby;		/* another gateway has it open */
 	bool in_use;		/* a session has sent it a command; for `lun delete`: it has I/O */
 	bool deleted, replaced; /* its open file has no name any more */
+	bool moving;		/* it is being copied, and the copy is not offered yet */
 	bool rolling_back;	/* this daemon is restoring a snapshot of it */
 	const struct pr_state *pr; /* NULL: unknown */
 	bool pr_unread;		   /* it is offline, and its saved reservations cannot be read */
@@ -88,6 +89,7 @@ enum impact_kind {
 	IMPACT_SMALLER,
 	IMPACT_CANNOT_GROW, /* `why` says why not */
 	IMPACT_SIZE_UNKNOWN,
+	IMPACT_MOVE_ENDS,
 	IMPACT_UNSERVED, /* `what`: it could not be reopened, grow or have snapshots; and `why` */
 	IMPACT_IMAGE,	 /* `what` it is, and `why` is the way to a raw disk */
 	/* On a host and a LUN. */

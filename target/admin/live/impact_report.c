@@ -15,6 +15,7 @@ static const struct {
 	const char *name, *text, *why;
 	const char *text_with_why; /* replaces `text` for an effect that has its own reason */
 } kinds[IMPACT_KINDS] = {
+	[IMPACT_MOVE_ENDS] = { "move_ends" },
 	[IMPACT_OTHER_DISK] = { "other_disk", "is not the disk that had this number for" },
 	[IMPACT_SAME_SIGNATURE] = { "same_signature" },
 	[IMPACT_LOSES_RESERVATION] = { "loses_reservation", "loses the reservation of",
@@ -145,6 +146,8 @@ static void lun_sentence(FILE *f, const struct impact *e)
 			"To serve the disk in it, %s. If its bytes are meant to be the disk, "
 			"add format=raw",
 			e->what, e->why);
+	else if (e->kind == IMPACT_MOVE_ENDS)
+		(void)fputs("is being moved, and this change discards its copy", f);
 	else if (e->kind == IMPACT_CANNOT_GROW)
 		(void)fprintf(f, "has size: %llu, and cannot grow %s", size, e->why);
 	else
@@ -259,7 +262,7 @@ struct impact_report impact_report(const struct impact_input *in)
 		for (const struct group *one = g.v; one < g.v + g.n; one++) {
 			if (one->effect.kind != kind)
 				continue;
-			if (one->effect.initiator)
+			if (one->effect.initiator || kind == IMPACT_MOVE_ENDS)
 				json_array_append_new(r.effects, effect_json(one));
 			if (kind == IMPACT_DATA_LOST)
 				json_array_append_new(r.losses, sentence(one, false));

@@ -17,6 +17,7 @@
 #include "target/runtime/loop/rcall.h"
 #include "target/runtime/loop/visit.h"
 #include "target/serve/manage/handover_entry.h"
+#include "target/serve/manage/mirror.h"
 #include "target/serve/manage/openers.h"
 #include "target/serve/manage/opening.h"
 #include "target/serve/manage/outdated_lu.h"
@@ -258,6 +259,8 @@ static void lu_save(struct record_out *out, struct lu *lu, struct resting *r)
 		opening_inherit_pass_on(lu->opening, h);
 	if (h->disk.fd < 0) /* its state may change while it has no lock */
 		h->state.file.fd = h->writers.file.fd = -1;
+	if (h->state.file.fd >= 0)
+		mirror_save(lu, h->move);
 	lu_handover_put(out, h);
 	for (unsigned i = 0; i < LU_HANDOVER_FDS; i++) {
 		const int fd = *fd_named(h, i, name);

@@ -51,6 +51,7 @@ static const struct record_member members[] = {
 	NUMBER(disk.inode),
 	NUMBER(failed),
 	NUMBER(has_outdated),
+	TEXT(move),
 	NUMBER(reserved6),
 	NUMBER(reserved6_by.tpgt),
 	BYTES(reserved6_by.isid),

@@ -10,6 +10,7 @@
 #include "backends/handover.h"
 #include "target/runtime/base/record.h"
 #include "target/serve/lu/unflushed.h"
+#include "target/state/move_note.h"
 #include "target/state/tie.h"
 
 /* The numbers are part of the format. */
@@ -40,7 +41,8 @@ struct lu_handover {
 	struct tie_handover state;
 	struct saved_image img; /* without unit attentions */
 	struct unflushed_handover writers;
-	bool has_outdated; /* outdated_any() */
+	bool has_outdated;	  /* outdated_any() */
+	char move[MOVE_NOTE_MAX]; /* mirror_save(); or "" */
 
 	/* Not in the record. */
 	bool same_lu;	      /* otherwise only the disk is the same */

@@ -16,8 +16,6 @@
 #include "target/serve/snapshot/provider.h"
 #include "target/state/successor.h"
 
-enum { BUFFER_ALIGN = 65536 };
-
 /* The mirrors that have a LU. The list has a reference to each. */
 static pthread_mutex_t mirrors_lock = PTHREAD_MUTEX_INITIALIZER;
 static CDS_LIST_HEAD(mirrors);
@@ -84,8 +82,7 @@ static struct mirror *mirror_alloc(struct lu *lu, struct store_place to)
 	m->to_file = is_partial_copy(to.path, m->mark.uuid);
 	m->place = to;
 	m->place.path = strdup(to.path);
-	m->buffer = aligned_alloc(BUFFER_ALIGN, IO_UNIT_MAX);
-	if (m->place.path && m->buffer)
+	if (m->place.path)
 		return m;
 	mirror_put(m);
 	return NULL;
@@ -121,6 +118,7 @@ static void leave_lu(struct mirror *m)
 {
 	pthread_mutex_lock(&m->lu_lock);
 	if (m->lu) {
+		mirror_await_reads(m);
 		mirror_remove_filter(m);
 		m->lu = NULL;
 		pthread_mutex_lock(&mirrors_lock);
@@ -147,13 +145,17 @@ int mirror_stop(struct mirror *m)
 	return 0;
 }
 
-void mirror_discard(struct mirror *m)
-{
-	if (m->to_file)
-		unlink(m->place.path);
-}
-
 /* ---- queries --------------------------------------------------------------------------------- */
+
+void mirrors_each(void (*fn)(struct mirror *m, struct snapshot_set *lun, void *arg), void *arg)
+{
+	struct mirror *m;
+
+	pthread_mutex_lock(&mirrors_lock);
+	cds_list_for_each_entry(m, &mirrors, link)
+		fn(m, m->snapshots, arg);
+	pthread_mutex_unlock(&mirrors_lock);
+}
 
 const char *mirror_path(const struct mirror *m)
 {
@@ -184,24 +186,19 @@ enum mirror_state mirror_state(struct mirror *m, struct error *e)
 
 void mirror_progress(struct mirror *m, uint64_t *done, uint64_t *total)
 {
+	uint64_t copied;
+
 	pthread_mutex_lock(&m->lock);
+	copied = min_u64(m->reached, m->size - 1);
+	for (const struct mirror_piece *p = m->pieces; p < m->pieces + MIRROR_PIECES; p++)
+		if (p->state != PIECE_FREE)
+			copied = min_u64(copied, p->off);
 	*total = m->size;
-	*done = m->state == MIRROR_COPYING || m->failed ? min_u64(m->copied, m->size - 1) : m->size;
+	*done = m->state == MIRROR_COPYING || m->failed ? copied : m->size;
 	pthread_mutex_unlock(&m->lock);
 }
 
 /* ---- the offer ------------------------------------------------------------------------------- */
-
-static bool is_open_copy(const struct mirror *m, const char *path)
-{
-	struct stat named, open;
-
-	if (stat(path, &named) || fstat(m->to.fd, &open))
-		return false;
-	if (S_ISBLK(open.st_mode))
-		return S_ISBLK(named.st_mode) && named.st_rdev == open.st_rdev;
-	return named.st_dev == open.st_dev && named.st_ino == open.st_ino;
-}
 
 /* Does the slow parts of the switch in advance, while hosts are still served. */
 static void prepare_offer(struct mirror *m, const struct config_lun *next, const char *data_dir)
@@ -246,7 +243,8 @@ int mirror_offer(struct mirror *m, const struct config_lun *next, const char *da
 	state = mirror_state(m, e);
 	if (state == MIRROR_FAILED)
 		return -EIO;
-	if (state == MIRROR_COPYING || state == MIRROR_HANDED_OVER || !is_open_copy(m, next->path))
+	if (state == MIRROR_COPYING || state == MIRROR_HANDED_OVER ||
+	    !mirror_is_open_copy(m, next->path))
 		return error_set(e, -EINVAL, "refused", NULL, "%s is not a complete copy of LUN %s",
 				 next->path, next->name);
 	if (state == MIRROR_OFFERED)
@@ -263,17 +261,27 @@ int mirror_offer(struct mirror *m, const struct config_lun *next, const char *da
 	return -EIO;
 }
 
-bool mirror_is_offered(const struct lu *lu)
+static enum mirror_state state_of_lu(const struct lu *lu)
 {
+	enum mirror_state state;
 	struct error unused;
 	struct mirror *m;
-	bool offered;
 
 	pthread_mutex_lock(&mirrors_lock);
 	m = find_mirror(lu);
-	offered = m && mirror_state(m, &unused) == MIRROR_OFFERED;
+	state = m ? mirror_state(m, &unused) : MIRROR_FAILED;
 	pthread_mutex_unlock(&mirrors_lock);
-	return offered;
+	return state;
+}
+
+bool mirror_is_offered(const struct lu *lu)
+{
+	return state_of_lu(lu) == MIRROR_OFFERED;
+}
+
+bool mirror_is_copying(const struct lu *lu)
+{
+	return state_of_lu(lu) <= MIRROR_CURRENT;
 }
 
 bool mirror_find_offered(char lun[MIRROR_LUN_MAX])

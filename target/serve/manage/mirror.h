@@ -2,14 +2,16 @@
 /*
  * Copies the disk of a LU that is served to another file or device, and keeps the copy current.
  *
- * The owner copies one step at a time, from the start to the end. Meanwhile a filter above the
- * LU's backend repeats each change of the copied part, after the disk has made it and before it
- * completes. So order/, drains and barriers cover both copies. A change that meets the present step
- * waits for its end, and is then repeated. The copy itself never waits for a host, but
- * leaves the drive to them for half of the time.
+ * A thread copies several pieces at a time, from the start to the end (move_pace.h). Meanwhile a
+ * filter above the LU's backend repeats each change of the part that the copy has reached, after
+ * the disk has made it and before it completes. So order/, drains and barriers cover both copies. A
+ * change is also merged into the pieces that are being read, so it never waits for the LU's disk.
  *
  * Reads come from the LU's disk, which stays the true one. Any error of the copy only ends the
  * mirror, and so does a change that the copy has not taken within MIRROR_HUNG_MS.
+ *
+ * A mirror that is suspended copies nothing, but keeps its part current. It can then resume in the
+ * next daemon, if that finds the disk unchanged (state/move_note.h).
  *
  * After mirror_offer() the copy is the LU's successor (state/successor.h), and each change is
  * durable there before it completes. A reload can then reopen the LU with the copy's path. If the
@@ -23,8 +25,13 @@
 
 #include "backends/store.h"
 #include "target/serve/snapshot/snapshot.h"
+#include "target/state/move_note.h"
 
-enum { MIRROR_HUNG_MS = 5000, MIRROR_LUN_MAX = 128 };
+enum {
+	MIRROR_HUNG_MS = 5000,
+	MIRROR_COPY_HUNG_MS = 30000, /* of a write or flush for which no host waits */
+	MIRROR_LUN_MAX = 128,
+};
 
 struct mirror;
 
@@ -56,23 +63,37 @@ enum mirror_state mirror_state(struct mirror *m, struct error *e);
 void mirror_progress(struct mirror *m, uint64_t *done, uint64_t *total);
 
 /*
- * One thread calls this until the mirror has ended. It makes the next step of the copy. After the
- * last one it flushes the copy, and waits for a moment.
+ * These two do not block. The thread ends when the mirror has ended or is suspended. After a
+ * failure it first removes a file that still has the name of a partial copy.
  */
-void mirror_step(struct mirror *m);
+void mirror_run(struct mirror *m);
+void mirror_suspend(struct mirror *m);
+bool mirror_await_end(struct mirror *m, unsigned ms); /* of that thread */
+/* For how long that thread has been waiting for the copy. These two do not block. */
+uint64_t mirror_stalled_ms(const struct mirror *m);
+void mirror_check_hang(struct mirror *m); /* ends the mirror after MIRROR_COPY_HUNG_MS */
 /*
  * next: the LUN's section with the copy's final path; data_dir: as it will be. No snapshot can be
  * taken from now on. -EBUSY: a snapshot job is running, and nothing has changed.
  */
 int mirror_offer(struct mirror *m, const struct config_lun *next, const char *data_dir,
 		 struct error *e);
-bool mirror_is_offered(const struct lu *lu); /* does not block */
+/* These two do not block. The second: it has a mirror that is not offered yet. */
+bool mirror_is_offered(const struct lu *lu);
+bool mirror_is_copying(const struct lu *lu);
 /* Whether any copy is offered. Then it writes the name of its LUN. Does not block. */
 bool mirror_find_offered(char lun[MIRROR_LUN_MAX]);
 /* Ends a mirror that was not handed over. After an error the offer stands: call it again. */
 int mirror_stop(struct mirror *m);
-/* After that, on the copying thread: removes a file that still has the name of a partial copy. */
-void mirror_discard(struct mirror *m);
+/* Calls fn, which must not block, for each mirror that has a LU. Does not block. */
+void mirrors_each(void (*fn)(struct mirror *m, struct snapshot_set *lun, void *arg), void *arg);
+
+/* For a handover, when the LU is at rest: writes the note of a suspended mirror. Does not block. */
+void mirror_save(const struct lu *lu, char text[MOVE_NOTE_MAX]);
+/* For a clean stop, after the last flush. disk: its status. Returns whether a note was stored. */
+bool mirror_note_stop(const struct lu *lu, const struct stat *disk);
+/* Before the LU, whose disk is open at `path`, is served. A failure ends only the move. */
+void mirror_resume(struct lu *lu, const char *path, const struct move_note *n);
 
 /* The LU has no I/O any more. Precedes snapshot_set_close(). */
 void mirror_lu_closed(struct lu *lu);

@@ -1,20 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Part of mirror_parts.h: the steps of the copy. Holes and zeroes take no space in it. */
+/* Part of mirror_parts.h: the thread that copies. Holes and zeroes take no space in the copy. */
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 
-#include "backends/drive_id.h"
-#include "scsi/limits.h"
 #include "target/runtime/base/completion.h"
 #include "target/runtime/base/deadline.h"
+#include "target/runtime/base/job.h"
 #include "target/runtime/base/min.h"
-#include "target/serve/manage/daemon_state.h"
 #include "target/serve/manage/mirror_parts.h"
-#include "target/serve/qos/drive_turn.h"
-#include "target/state/tie.h"
 
 enum {
 	FILE_BLOCK = 4096, /* these two: the least amount of zeroes that becomes a hole */
@@ -23,8 +19,8 @@ enum {
 	DEVICE_HOLE_MAX = 16 << 20,
 	DIRTY_MAX = 32 << 20, /* more is flushed after a step */
 	WRITE_BEHIND_MAX = 4 << 20,
+	BUFFER_ALIGN = 65536,
 	IDLE_MS = 100,
-	REST_MAX_MS = 50, /* a longer read has mostly waited for the hosts' commands */
 	WAIT_SLICE_MS = 1000,
 };
 
@@ -49,6 +45,12 @@ static void request_here(struct msg *msg)
 	backend_submit(r->disk, &r->io);
 }
 
+static void disk_failed(struct mirror *m, const struct io_req *io)
+{
+	mirror_fail(m, "backend", "cannot %s the old storage: %s",
+		    io->op == IO_FLUSH ? "flush" : "read", strerror(-io->result));
+}
+
 bool mirror_ask_disk(struct mirror *m, struct io_req *io)
 {
 	struct disk_request r = { .io = *io, .msg.fn = request_here };
@@ -66,8 +68,7 @@ bool mirror_ask_disk(struct mirror *m, struct io_req *io)
 	}
 	pthread_mutex_unlock(&m->lu_lock);
 	if (r.io.result)
-		mirror_fail(m, "backend", "cannot %s the old storage: %s",
-			    io->op == IO_FLUSH ? "flush" : "read", strerror(-r.io.result));
+		disk_failed(m, &r.io);
 	io->answer = r.io.answer;
 	return r.disk && !r.io.result;
 }
@@ -80,56 +81,12 @@ void mirror_check_size(struct mirror *m)
 	pthread_mutex_unlock(&m->lu_lock);
 }
 
-/* ---- the beginning --------------------------------------------------------------------------- */
+/* ---- writing to the copy --------------------------------------------------------------------- */
 
-/* Returns why the file or device that is open must not be overwritten, or NULL. */
-static const char *obstacle_of(const struct mirror *m)
+/* Until the next call with false, a wait is the copy's fault. */
+static void uses_copy(struct mirror *m, bool does)
 {
-	struct disk_mark mark;
-	bool copied;
-	const int unmarked = mark_get(m->place.path, daemon_state.state_dir, &mark, &copied);
-
-	if (mark_is_unread(unmarked))
-		return strerror(-unmarked);
-	if (!unmarked && memcmp(mark.uuid, m->mark.uuid, sizeof(mark.uuid)) != 0 &&
-	    !tie_is_freed_device(daemon_state.state_dir, &mark))
-		return "it is the disk of another LUN";
-	if (m->to.size < m->size || (!m->to.device && m->to.size > m->size))
-		return "its size is not that of the disk";
-	/* As for the disk of a LU. */
-	if (flock(m->to.fd, (m->to.device ? LOCK_SH : LOCK_EX) | LOCK_NB))
-		return errno == EWOULDBLOCK ? "it is in use" : strerror(errno);
-	return NULL;
-}
-
-/* A new file has only holes, on which the copy relies. */
-static int empty_file(struct mirror *m)
-{
-	if (ftruncate(m->to.fd, 0) || ftruncate(m->to.fd, (off_t)m->size))
-		return -errno;
-	m->written++;
-	return m->preallocate ? store_fallocate(&m->to, 0, 0, m->size) : 0;
-}
-
-static void begin_copy(struct mirror *m)
-{
-	const int flags = O_RDWR | (m->to_file ? O_NOFOLLOW : O_EXCL);
-	int err = store_open(&m->to, m->place, flags, STORE_STRICT);
-	const char *obstacle = err ? store_error_text(err) : obstacle_of(m);
-
-	if (!obstacle && m->to.device == m->to_file)
-		obstacle = "it is neither a device nor a partial copy";
-	err = obstacle || m->to.device ? 0 : empty_file(m);
-	if (obstacle || err) {
-		mirror_fail(m, "failed", "cannot copy to %s: %s", m->place.path,
-			    obstacle ?: strerror(-err));
-		return;
-	}
-	m->to_drive = drive_id_of(m->to.fd);
-	pthread_mutex_lock(&m->lu_lock);
-	if (m->lu)
-		mirror_insert_filter(m);
-	pthread_mutex_unlock(&m->lu_lock);
+	m->copy_io_ms = does ? monotonic_ms() : 0;
 }
 
 /* Hosts get the whole device, and must not see its former data behind the disk. */
@@ -140,26 +97,6 @@ static void zero_tail(struct mirror *m)
 
 	mirror_write(m, NULL, off, len);
 	m->zeroed += len;
-}
-
-/* ---- one step -------------------------------------------------------------------------------- */
-
-static void set_step(struct mirror *m, uint64_t len)
-{
-	pthread_mutex_lock(&m->lock);
-	m->step_end = m->copied + len;
-	pthread_mutex_unlock(&m->lock);
-}
-
-static void end_step(struct mirror *m, uint64_t len)
-{
-	pthread_mutex_lock(&m->lock);
-	assert(m->copied + len <= m->step_end);
-	m->copied += len;
-	m->step_end = m->copied;
-	m->steps++;
-	pthread_cond_broadcast(&m->changed);
-	pthread_mutex_unlock(&m->lock);
 }
 
 static void put_zeroes(struct mirror *m, uint64_t off, uint64_t len)
@@ -173,7 +110,7 @@ static bool is_zero(const uint8_t *data, uint64_t len)
 	return !data[0] && !memcmp(data, data + 1, len - 1);
 }
 
-static void put_data(struct mirror *m, uint64_t off, uint64_t len)
+static void put_data(struct mirror *m, const uint8_t *data, uint64_t off, uint64_t len)
 {
 	const uint64_t block = m->to.device ? DEVICE_BLOCK : FILE_BLOCK;
 
@@ -182,7 +119,7 @@ static void put_data(struct mirror *m, uint64_t off, uint64_t len)
 
 		while (at < len) {
 			const uint64_t n = min_u64(block - (off + at) % block, len - at);
-			const bool next_is_zero = is_zero(m->buffer + at, n);
+			const bool next_is_zero = is_zero(data + at, n);
 
 			if (at > start && next_is_zero != zero)
 				break;
@@ -192,71 +129,8 @@ static void put_data(struct mirror *m, uint64_t off, uint64_t len)
 		if (zero)
 			put_zeroes(m, off + start, at - start);
 		else
-			mirror_write(m, m->buffer + start, off + start, at - start);
+			mirror_write(m, data + start, off + start, at - start);
 	}
-}
-
-/* Returns the bytes of a hole at the start of the step that it has copied, or 0. */
-static uint64_t copy_hole(struct mirror *m)
-{
-	const uint64_t most = m->to.device ? DEVICE_HOLE_MAX : FILE_HOLE_MAX;
-	struct io_req io = { .op = IO_EXTENT,
-			     .flags = IO_F_HOLE,
-			     .off = m->copied,
-			     .len = min_u64(m->size - m->copied, most) };
-	uint64_t len;
-
-	set_step(m, io.len);
-	if (!mirror_ask_disk(m, &io) || io.answer.extent.mapped)
-		return 0;
-	len = io.answer.extent.len - io.answer.extent.len % FILE_BLOCK;
-	if (len)
-		put_zeroes(m, io.off, len);
-	return len;
-}
-
-/* The daemon's reads and writes of all files and devices. */
-static uint64_t count_transfers(void)
-{
-	uint64_t count = 0;
-
-	for (unsigned index = 0; index < reactor_count(); index++) {
-		struct reactor_stats stats;
-
-		reactor_stats(reactor_at(index), &stats);
-		count += stats.rios;
-	}
-	return count;
-}
-
-/* A read can occupy the whole drive. If others are at work, they get it for just as long. */
-static bool read_step(struct mirror *m, struct io_req *io, unsigned *rest_ms)
-{
-	const uint64_t transfers = count_transfers(), began_ms = reactor_now_ms();
-	const bool read = mirror_ask_disk(m, io);
-
-	if (count_transfers() - transfers > 1)
-		*rest_ms = (unsigned)min_u64(reactor_now_ms() - began_ms, REST_MAX_MS);
-	return read;
-}
-
-static uint64_t copy_data(struct mirror *m, unsigned *rest_ms)
-{
-	struct io_req io = { .op = IO_READ,
-			     .off = m->copied,
-			     .len = min_u64(m->size - m->copied, IO_UNIT_MAX),
-			     .buf = m->buffer };
-	struct drive_turn turn;
-	bool read;
-
-	set_step(m, io.len);
-	drive_turn_begin(&turn, m->filter.drive, &(struct io_piece){ .len = io.len }, 1);
-	read = !m->failed && read_step(m, &io, rest_ms);
-	drive_turn_end(&turn);
-	if (!read)
-		return 0;
-	put_data(m, io.off, io.len);
-	return io.len;
 }
 
 /* A wait takes the error that the next flush would have reported. */
@@ -286,60 +160,324 @@ static void write_back(struct mirror *m, uint64_t off, uint64_t len)
 	drive_turn_end(&turn);
 }
 
-static void rest(struct mirror *m, unsigned ms)
+/* ---- pieces ---------------------------------------------------------------------------------- */
+
+static void set_state(struct mirror *m, struct mirror_piece *p, enum mirror_piece_state state)
+{
+	pthread_mutex_lock(&m->lock);
+	p->state = state;
+	pthread_cond_broadcast(&m->changed);
+	pthread_mutex_unlock(&m->lock);
+}
+
+/* With the lock. */
+static unsigned count_pieces(const struct mirror *m, enum mirror_piece_state state)
+{
+	unsigned n = 0;
+
+	for (const struct mirror_piece *p = m->pieces; p < m->pieces + MIRROR_PIECES; p++)
+		n += p->state == state;
+	return n;
+}
+
+/* With the lock. The one with the lowest offset, or NULL. */
+static struct mirror_piece *first_piece(struct mirror *m, enum mirror_piece_state state)
+{
+	struct mirror_piece *first = NULL;
+
+	for (struct mirror_piece *p = m->pieces; p < m->pieces + MIRROR_PIECES; p++)
+		if (p->state == state && (!first || p->off < first->off))
+			first = p;
+	return first;
+}
+
+/* From now on the filter repeats the changes of the piece's range. */
+static void begin_piece(struct mirror *m, struct mirror_piece *p, uint64_t len,
+			enum mirror_piece_state state)
+{
+	p->off = m->reached;
+	p->len = len;
+	p->state = state;
+	m->probed = m->reached += len;
+}
+
+/* Returns whether there is a hole at the front, which it has copied then. */
+static bool copy_hole(struct mirror *m, struct mirror_piece *p)
+{
+	const uint64_t most = m->to.device ? DEVICE_HOLE_MAX : FILE_HOLE_MAX;
+	struct io_req io = { .op = IO_EXTENT,
+			     .flags = IO_F_HOLE,
+			     .off = m->reached,
+			     .len = min_u64(m->size - m->reached, most) };
+	uint64_t len = 0;
+
+	pthread_mutex_lock(&m->lock);
+	m->probed = io.off + io.len;
+	pthread_mutex_unlock(&m->lock);
+	if (mirror_ask_disk(m, &io) && !io.answer.extent.mapped)
+		len = io.answer.extent.len;
+	pthread_mutex_lock(&m->lock);
+	len = min_u64(len, m->probed - io.off);
+	len -= len % FILE_BLOCK;
+	begin_piece(m, p, len, len ? PIECE_WRITING : PIECE_FREE);
+	pthread_mutex_unlock(&m->lock);
+	if (!len)
+		return false;
+	uses_copy(m, true);
+	put_zeroes(m, io.off, len);
+	uses_copy(m, false);
+	set_state(m, p, PIECE_FREE);
+	return true;
+}
+
+static void piece_arrived(struct io_req *io)
+{
+	struct mirror_piece *p = caa_container_of(io, struct mirror_piece, io);
+
+	drive_turn_end(&p->turn);
+	p->took_ns = reactor_now() - p->began_ns;
+	set_state(p->mirror, p, PIECE_READ);
+}
+
+static void read_here(struct msg *msg)
+{
+	struct mirror_piece *p = caa_container_of(msg, struct mirror_piece, msg);
+	struct backend *disk = p->mirror->filter.next;
+
+	p->began_ns = reactor_now();
+	drive_turn_begin(&p->turn, backend_drive(disk), &(struct io_piece){ .len = p->len }, 1);
+	backend_submit(disk, &p->io);
+}
+
+static void start_read(struct mirror *m, struct mirror_piece *p)
+{
+	const uint64_t len = min_u64(m->size - m->reached, IO_UNIT_MAX);
+
+	p->data = p->data ?: aligned_alloc(BUFFER_ALIGN, IO_UNIT_MAX);
+	if (!p->data) {
+		mirror_fail(m, "internal", "out of memory");
+		return;
+	}
+	p->mirror = m;
+	p->msg.fn = read_here;
+	p->io = (struct io_req){
+		.op = IO_READ, .off = m->reached, .len = len, .buf = p->data, .done = piece_arrived
+	};
+	pthread_mutex_lock(&m->lock);
+	if (m->state == MIRROR_COPYING) { /* so the LU is not closed before the read has ended */
+		begin_piece(m, p, len, PIECE_READING);
+		move_pace_began(&m->pace, len);
+		reactor_send(reactor_at(0), &p->msg);
+	}
+	pthread_mutex_unlock(&m->lock);
+}
+
+static void write_piece(struct mirror *m, struct mirror_piece *p)
+{
+	pthread_mutex_lock(&m->lock);
+	mirror_piece_merge(p);
+	p->state = PIECE_WRITING;
+	pthread_mutex_unlock(&m->lock);
+	if (p->io.result)
+		disk_failed(m, &p->io);
+	uses_copy(m, true);
+	if (!m->failed)
+		put_data(m, p->data, p->off, p->len);
+	set_state(m, p, PIECE_FREE);
+	if (!m->failed)
+		write_back(m, p->off, p->len);
+	uses_copy(m, false);
+}
+
+void mirror_await_reads(struct mirror *m)
+{
+	pthread_mutex_lock(&m->lock);
+	while (count_pieces(m, PIECE_READING))
+		pthread_cond_wait(&m->changed, &m->lock);
+	pthread_mutex_unlock(&m->lock);
+}
+
+/* ---- the thread ------------------------------------------------------------------------------ */
+
+/* With the lock. */
+static void wait_for_change(struct mirror *m, unsigned ms)
 {
 	const struct timespec until = deadline_in(CLOCK_MONOTONIC, ms);
 
-	pthread_mutex_lock(&m->lock);
-	if (m->state < MIRROR_HANDED_OVER)
-		pthread_cond_timedwait(&m->changed, &m->lock, &until);
-	pthread_mutex_unlock(&m->lock);
+	pthread_cond_timedwait(&m->changed, &m->lock, &until);
 }
 
-static void copy_next(struct mirror *m)
+static struct move_sample sample_load(const struct mirror *m)
 {
-	unsigned rest_ms = 0;
-	const uint64_t off = m->copied;
-	const uint64_t hole = copy_hole(m);
-	const uint64_t len = hole ?: copy_data(m, &rest_ms);
+	struct move_sample sample = {
+		.now_ms = monotonic_ms(),
+		.completed = drive_state_of(m->filter.drive, reactor_now()).completed,
+	};
 
-	end_step(m, len);
-	if (!hole && len)
-		write_back(m, off, len);
-	if (rest_ms)
-		rest(m, rest_ms);
+	for (unsigned index = 0; index < reactor_count(); index++) {
+		struct reactor_stats stats;
+
+		reactor_stats(reactor_at(index), &stats);
+		sample.transfers += stats.rios;
+	}
+	return sample;
 }
 
-/* ---- after the last step --------------------------------------------------------------------- */
+/* Begins or ends one piece, or waits for that. Returns false if no piece is left to end. */
+static bool advance(struct mirror *m, bool may_begin)
+{
+	struct mirror_piece *read, *unused = NULL;
+	unsigned reading, wait_ms = IDLE_MS;
+
+	pthread_mutex_lock(&m->lock);
+	reading = count_pieces(m, PIECE_READING);
+	read = first_piece(m, PIECE_READ);
+	may_begin &= m->reached < m->size;
+	if (may_begin && !read && move_pace_allows(&m->pace, sample_load(m), reading, &wait_ms))
+		unused = first_piece(m, PIECE_FREE);
+	if (!read && !unused && (reading || may_begin))
+		wait_for_change(m, wait_ms);
+	pthread_mutex_unlock(&m->lock);
+	if (read) {
+		move_pace_ended(&m->pace, monotonic_ms(), read->took_ns / 1000000);
+		write_piece(m, read);
+	} else if (unused && !copy_hole(m, unused)) {
+		start_read(m, unused);
+	}
+	return read || reading || may_begin;
+}
+
+static void sync_copy(struct mirror *m)
+{
+	uses_copy(m, true);
+	mirror_sync(m);
+	uses_copy(m, false);
+}
 
 static void keep_current(struct mirror *m)
 {
-	bool completes;
-
 	if (!m->durable)
-		mirror_sync(m);
+		sync_copy(m);
 	pthread_mutex_lock(&m->lock);
-	completes = m->state == MIRROR_COPYING;
-	if (completes)
+	if (m->state == MIRROR_COPYING)
 		m->state = MIRROR_CURRENT;
+	else if (m->state < MIRROR_HANDED_OVER && !m->suspended)
+		wait_for_change(m, IDLE_MS);
+	pthread_cond_broadcast(&m->changed);
 	pthread_mutex_unlock(&m->lock);
-	if (!completes)
-		rest(m, IDLE_MS);
 }
 
-void mirror_step(struct mirror *m)
+static void make_step(struct mirror *m)
 {
 	mirror_check_size(m);
-	if (m->copied == m->size) {
+	if (!m->is_open || m->size + m->zeroed < m->to.size) {
+		uses_copy(m, true);
+		(m->is_open ? zero_tail : mirror_open_copy)(m);
+		uses_copy(m, false);
+	} else if (!advance(m, true)) {
 		keep_current(m);
 		return;
 	}
-	if (m->to.fd < 0)
-		begin_copy(m);
-	else if (m->size + m->zeroed < m->to.size)
-		zero_tail(m);
-	else
-		copy_next(m);
 	if (m->written - m->synced >= DIRTY_MAX)
-		mirror_sync(m);
+		sync_copy(m);
+}
+
+/* The file of a later attempt may have the name by now. */
+static void discard_copy(struct mirror *m)
+{
+	uses_copy(m, true);
+	if (m->to_file && (m->to.fd < 0 || mirror_is_open_copy(m, m->place.path)))
+		unlink(m->place.path);
+	uses_copy(m, false);
+}
+
+enum next_action { NEXT_STEP, NEXT_DRAIN, NEXT_DISCARD, NEXT_END };
+
+/* The thread ends under the lock, so that mirror_run() knows whether to start another. */
+static enum next_action choose_action(struct mirror *m)
+{
+	enum next_action next = NEXT_END;
+
+	pthread_mutex_lock(&m->lock);
+	if (m->state < MIRROR_HANDED_OVER && (!m->suspended || !m->is_open))
+		next = NEXT_STEP;
+	else if (count_pieces(m, PIECE_FREE) < MIRROR_PIECES)
+		next = NEXT_DRAIN;
+	else if (m->failed && !m->discarded)
+		next = NEXT_DISCARD;
+	m->discarded |= next == NEXT_DISCARD;
+	m->running = next != NEXT_END;
+	pthread_cond_broadcast(&m->changed);
+	pthread_mutex_unlock(&m->lock);
+	return next;
+}
+
+static void run_copy(void *mirror)
+{
+	struct mirror *m = mirror;
+
+	for (enum next_action next; (next = choose_action(m)) != NEXT_END;) {
+		if (next == NEXT_STEP)
+			make_step(m);
+		else if (next == NEXT_DRAIN)
+			advance(m, false);
+		else
+			discard_copy(m);
+	}
+	mirror_put(m);
+}
+
+void mirror_run(struct mirror *m)
+{
+	bool starts;
+	int err;
+
+	pthread_mutex_lock(&m->lock);
+	m->suspended = false;
+	starts = !m->running;
+	m->running = true;
+	pthread_mutex_unlock(&m->lock);
+	if (!starts)
+		return;
+	mirror_get(m);
+	err = job_spawn(JOB_SNAPSHOT, run_copy, m);
+	if (!err)
+		return;
+	mirror_fail(m, "internal", "no thread for the copy: %s", strerror(-err));
+	run_copy(m);
+}
+
+void mirror_suspend(struct mirror *m)
+{
+	pthread_mutex_lock(&m->lock);
+	m->suspended = true;
+	pthread_cond_broadcast(&m->changed);
+	pthread_mutex_unlock(&m->lock);
+}
+
+bool mirror_await_end(struct mirror *m, unsigned ms)
+{
+	const uint64_t until_ms = monotonic_ms() + ms;
+	bool has_ended;
+
+	pthread_mutex_lock(&m->lock);
+	for (uint64_t now_ms; m->running && (now_ms = monotonic_ms()) < until_ms;)
+		wait_for_change(m, (unsigned)(until_ms - now_ms));
+	has_ended = !m->running;
+	pthread_mutex_unlock(&m->lock);
+	return has_ended;
+}
+
+uint64_t mirror_stalled_ms(const struct mirror *m)
+{
+	const uint64_t since_ms = m->copy_io_ms;
+
+	return since_ms ? monotonic_ms() - since_ms : 0;
+}
+
+void mirror_check_hang(struct mirror *m)
+{
+	if (mirror_stalled_ms(m) >= MIRROR_COPY_HUNG_MS)
+		mirror_fail(m, "failed", "%s has not responded for %d s", m->place.path,
+			    MIRROR_COPY_HUNG_MS / 1000);
 }

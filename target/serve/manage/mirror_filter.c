@@ -2,8 +2,8 @@
 /*
  * Part of mirror_parts.h: repeats the hosts' changes in the copy.
  *
- * A change is looked at when the disk has completed it, so each step that begins later reads it.
- * Only the step that is running at that moment may have older data.
+ * A change is looked at when the disk has completed it, so each piece that begins later reads it.
+ * Only the pieces that are being read at that moment may have older data.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 #include "target/serve/lu/lu_cmd.h"
 #include "target/serve/manage/mirror_parts.h"
 
-enum { ZERO_PIECE = 16 << 20, WAIT_SLICE_MS = 1000 };
+enum { ZERO_PIECE = 16 << 20, BUFFER_ALIGN = 65536, WAIT_SLICE_MS = 1000 };
 
 /* It belongs to the submitting reactor. A write to a copy that hangs outlives the host's I/O. */
 struct mirror_io {
@@ -24,7 +24,9 @@ struct mirror_io {
 	struct io_req *up;
 	struct mirror *mirror; /* a reference */
 	unsigned holds;	       /* `up`, and `repeat` while it runs */
-	void *data;	       /* of a write */
+	uint64_t off, len;     /* the range that is being repeated */
+	void *data;	       /* for that range; NULL: zeroes */
+	struct io_req reread;  /* a change that has failed is repeated from the disk, in parts */
 	struct work repeat, withdrawal;
 	struct timer watch;
 	bool given_up;
@@ -81,19 +83,67 @@ static void answer_change(struct mirror_io *f)
 
 /* ---- repeating a change ---------------------------------------------------------------------- */
 
-/* Waits for a step that overlaps the range. Returns how far the range is copied then. */
-static uint64_t await_step(struct mirror *m, uint64_t off, uint64_t end)
+static bool overlaps(const struct mirror_piece *p, const struct mirror_io *f)
 {
-	uint64_t steps;
-	bool overlaps;
+	return p->state != PIECE_FREE && p->off < f->off + f->len && f->off < p->off + p->len;
+}
+
+/* With the lock. False: out of memory. */
+static bool note_change(struct mirror_piece *p, const struct mirror_io *f)
+{
+	const uint64_t off = max_u64(p->off, f->off), at = off - p->off;
+	const uint64_t len = min_u64(p->off + p->len, f->off + f->len) - off;
+
+	assert(!((off | len) % MIRROR_SECTOR));
+	p->changes = p->changes ?: malloc(IO_UNIT_MAX);
+	if (!p->changes)
+		return false;
+	if (f->data)
+		memcpy(p->changes + at, (const uint8_t *)f->data + (off - f->off), len);
+	else
+		memset(p->changes + at, 0, len);
+	memset(&p->changed[at / MIRROR_SECTOR], true, len / MIRROR_SECTOR);
+	return true;
+}
+
+void mirror_piece_merge(struct mirror_piece *p)
+{
+	if (!p->changes)
+		return;
+	for (uint64_t at = 0; at < p->len; at += MIRROR_SECTOR)
+		if (p->changed[at / MIRROR_SECTOR])
+			memcpy(p->data + at, p->changes + at, MIRROR_SECTOR);
+	memset(p->changed, false, sizeof(p->changed));
+	free(p->changes);
+	p->changes = NULL;
+}
+
+/* With the lock. Otherwise the piece's older data could land last. */
+static bool waits_for_copy(const struct mirror *m, const struct mirror_io *f)
+{
+	for (const struct mirror_piece *p = m->pieces; p < m->pieces + MIRROR_PIECES; p++)
+		if (p->state == PIECE_WRITING && overlaps(p, f))
+			return true;
+	return !m->is_open;
+}
+
+/* Tells the copying thread of the change. Returns the end of the part that is to be repeated. */
+static uint64_t announce_change(struct mirror *m, const struct mirror_io *f)
+{
+	uint64_t end = f->off + f->len;
+	bool noted = true;
 
 	pthread_mutex_lock(&m->lock);
-	steps = m->steps;
-	overlaps = max_u64(off, m->copied) < min_u64(end, m->step_end);
-	while (overlaps && m->steps == steps && !m->failed)
+	while (!m->failed && waits_for_copy(m, f))
 		pthread_cond_wait(&m->changed, &m->lock);
-	end = min_u64(end, m->copied);
+	for (struct mirror_piece *p = m->pieces; !m->failed && p < m->pieces + MIRROR_PIECES; p++)
+		noted &= !overlaps(p, f) || note_change(p, f);
+	if (end > m->reached)
+		m->probed = min_u64(m->probed, max_u64(f->off, m->reached));
+	end = min_u64(end, m->reached);
 	pthread_mutex_unlock(&m->lock);
+	if (!noted)
+		mirror_fail(m, "internal", "out of memory");
 	return end;
 }
 
@@ -104,8 +154,8 @@ static void repeat_run(struct work *w)
 	uint64_t end;
 
 	f->advanced_ms = reactor_now_ms();
-	end = await_step(m, f->io.off, f->io.off + f->io.len);
-	for (uint64_t off = f->io.off, len; off < end && !m->failed; off += len) {
+	end = announce_change(m, f);
+	for (uint64_t off = f->off, len; off < end && !m->failed; off += len) {
 		len = f->data ? end - off : min_u64(end - off, ZERO_PIECE - off % ZERO_PIECE);
 		mirror_write(m, f->data, off, len);
 		if (!f->data)
@@ -113,10 +163,12 @@ static void repeat_run(struct work *w)
 	}
 	if (m->durable)
 		mirror_sync(m);
-	else if (f->data && f->io.off < end) /* hosts wait for what is left at the offer */
-		store_write_behind(&m->to, f->io.off, end - f->io.off);
+	else if (f->data && f->off < end && !m->failed) /* hosts wait for the rest at the offer */
+		store_write_behind(&m->to, f->off, end - f->off);
 	m->repeated_ms = reactor_now_ms();
 }
+
+static void reread_next(struct mirror_io *f);
 
 static void repeat_done(struct work *w)
 {
@@ -128,7 +180,10 @@ static void repeat_done(struct work *w)
 		return;
 	}
 	f->holds--; /* the host's I/O has the other one */
-	answer_change(f);
+	if (f->io.result)
+		reread_next(f);
+	else
+		answer_change(f);
 }
 
 static void watch_repeat(struct timer *t)
@@ -148,23 +203,58 @@ static void watch_repeat(struct timer *t)
 	answer_change(f);
 }
 
-/* False: out of memory. */
-static bool start_repeat(struct mirror_io *f)
+static void start_repeat(struct mirror_io *f)
 {
-	if (f->io.op == IO_WRITE) {
-		f->data = malloc(f->io.len);
-		if (!f->data)
-			return false;
-		memcpy(f->data, f->io.buf, f->io.len);
-	}
 	f->holds++;
+	f->advanced_ms = 0;
 	f->watch.fn = watch_repeat;
 	timer_arm(&f->watch, MIRROR_HUNG_MS);
 	f->repeat = (struct work){
 		.class = WORK_MEDIUM, .about = f->mirror, .run = repeat_run, .done = repeat_done
 	};
 	work_submit(&f->repeat);
-	return true;
+}
+
+static void give_up(struct mirror_io *f, int err)
+{
+	if (err == -ENOMEM)
+		mirror_fail(f->mirror, "internal", "out of memory");
+	else
+		mirror_fail(f->mirror, "backend", "cannot read the old storage: %s",
+			    strerror(-err));
+	answer_change(f);
+}
+
+static void reread_done(struct io_req *io)
+{
+	struct mirror_io *f = container(io, struct mirror_io, reread);
+
+	if (io->result)
+		give_up(f, io->result);
+	else
+		start_repeat(f);
+}
+
+/* Any part of a change that has failed may be on the disk, where hosts can read it. */
+static void reread_next(struct mirror_io *f)
+{
+	struct mirror *m = f->mirror;
+
+	f->off += f->len;
+	f->len = min_u64(f->io.off + f->io.len - f->off, IO_UNIT_MAX);
+	if (!f->len || m->failed || f->off >= m->probed) {
+		answer_change(f);
+		return;
+	}
+	f->data = f->data ?: aligned_alloc(BUFFER_ALIGN, IO_UNIT_MAX);
+	if (!f->data) {
+		give_up(f, -ENOMEM);
+		return;
+	}
+	f->reread = (struct io_req){
+		.op = IO_READ, .off = f->off, .len = f->len, .buf = f->data, .done = reread_done
+	};
+	backend_submit(m->filter.next, &f->reread);
 }
 
 static void change_done(struct io_req *io)
@@ -175,17 +265,26 @@ static void change_done(struct io_req *io)
 	/* The filter has no reflinks, so a clone does not get here. */
 	assert(io->op == IO_WRITE || io->op == IO_DISCARD || io->op == IO_ZERO);
 	lu_cmd_drive_ended(f->up, io->result);
-	if (io->result) /* a part of it may be on the disk */
-		mirror_fail(m, "backend", "a write to the old storage has failed: %s",
-			    strerror(-io->result));
-	else if (io->off + io->len > m->size)
+	if (io->off + io->len > m->size)
 		mirror_fail(m, "failed", "the LUN has grown meanwhile");
-	if (!m->failed && io->off < m->step_end) {
-		if (start_repeat(f))
-			return;
-		mirror_fail(m, "internal", "out of memory");
+	f->off = io->off;
+	if (m->failed || io->off >= m->probed) {
+		answer_change(f);
+		return;
 	}
-	answer_change(f);
+	if (io->result) {
+		reread_next(f);
+		return;
+	}
+	f->len = io->len;
+	f->data = io->op == IO_WRITE ? malloc(io->len) : NULL;
+	if (io->op == IO_WRITE && !f->data) {
+		give_up(f, -ENOMEM);
+		return;
+	}
+	if (f->data)
+		memcpy(f->data, io->buf, io->len);
+	start_repeat(f);
 }
 
 static void query_done(struct io_req *io)

@@ -31,7 +31,10 @@ static void mirror_free(void *mirror)
 	pthread_mutex_destroy(&m->offer_lock);
 	pthread_cond_destroy(&m->changed);
 	free((void *)m->place.path);
-	free(m->buffer);
+	for (struct mirror_piece *p = m->pieces; p < m->pieces + MIRROR_PIECES; p++) {
+		free(p->data);
+		free(p->changes);
+	}
 	free(m);
 }
 
@@ -91,6 +94,17 @@ void mirror_sync(struct mirror *m)
 		m->synced = covered;
 	}
 	pthread_mutex_unlock(&m->sync_lock);
+}
+
+bool mirror_is_open_copy(const struct mirror *m, const char *path)
+{
+	struct stat named, open;
+
+	if (stat(path, &named) || fstat(m->to.fd, &open))
+		return false;
+	if (S_ISBLK(open.st_mode))
+		return S_ISBLK(named.st_mode) && named.st_rdev == open.st_rdev;
+	return named.st_dev == open.st_dev && named.st_ino == open.st_ino;
 }
 
 int mirror_withdraw(struct mirror *m)

@@ -13,6 +13,7 @@
 #include "target/runtime/log/log.h"
 #include "target/serve/cluster/hosts.h"
 #include "target/serve/manage/handover_entry.h"
+#include "target/serve/manage/mirror.h"
 #include "target/serve/manage/opening.h"
 #include "target/serve/manage/outdated_lu.h"
 #include "target/state/state_io.h"
@@ -50,7 +51,7 @@ static struct outdated_lu describe(const struct opening *o)
 
 void opening_stat_closed(struct opening *o)
 {
-	if (has_file_note(o) && backend_stat(o->be, o->l->path, &o->closed))
+	if (o->l->path && !o->l->handler && backend_stat(o->be, o->l->path, &o->closed))
 		o->closed.st_mode = 0;
 }
 
@@ -83,6 +84,8 @@ void opening_note_closed(struct opening *o)
 {
 	int err = 0;
 
+	if (mirror_note_stop(o->lu, &o->closed))
+		return;
 	if (has_file_note(o))
 		err = note_file(o);
 	else if (has_image_note(o) && backend_has_mark(o->be))

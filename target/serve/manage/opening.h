@@ -18,6 +18,8 @@ enum {
 	WHY_MAX = 900,	   /* bytes of a reason, which also says what to do */
 };
 
+struct move_note;
+
 struct opening {
 	struct config_lun *l; /* its own copy */
 	char *data_dir;
@@ -28,6 +30,7 @@ struct opening {
 	struct saved_image img;	  /* the saved state, when the store is open */
 	enum tie_verdict verdict; /* the reason for -ESTALE */
 	struct stat closed;	  /* opening_stat_closed() */
+	struct move_note *move;	  /* of a move that is to resume; or NULL */
 	bool offline_done;	  /* it is offline, and at most its identity is still missing */
 	bool known_as;		  /* the next is known, and hosts are told */
 	uint8_t uuid[16];

@@ -238,6 +238,7 @@ void drive_measure(struct drive *d, uint64_t len, uint64_t latency_ns, uint64_t 
 	load = (struct window_load){ .running = d->running,
 				     .smallest = max_u64(d->flows, 2) * WINDOW_COMMAND,
 				     .held = d->wanted > d->running };
+	d->completed += cost_of(len);
 	note_latency(d, latency_ns, now);
 	drive_window_note(&d->window, cost_of(len), latency_ns, now, load);
 	if (drive_has_window(d) != (d->window.size != 0))
@@ -260,6 +261,7 @@ struct drive_state drive_state(struct drive *d, uint64_t now)
 	state.backlog_ms = UINT64_MAX;
 	if (d->window.steady.rate > 0)
 		state.backlog_ms = (uint64_t)((double)d->wanted / d->window.steady.rate / MS);
+	state.completed = d->completed;
 	state.has_waiters = d->wanted > d->running;
 	state.saturated =
 		was_held_lately(d, now) && d->held_ns >= d->held_since_ns + DRIVE_SATURATED_MS * MS;

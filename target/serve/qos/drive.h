@@ -45,6 +45,7 @@ struct drive {
 	pthread_mutex_t lock __attribute__((aligned(64))); /* protects the rest, and its flows */
 	struct drive_window window;
 	uint64_t running, wanted;	 /* cost in the window; with that of the waiting requests */
+	uint64_t completed;		 /* cost, as a running count */
 	unsigned flows;			 /* that want something */
 	unsigned arrivals;		 /* of flows */
 	uint64_t held_since_ns, held_ns; /* completions while requests waited: first and last */
@@ -87,6 +88,7 @@ void drive_measure(struct drive *d, uint64_t len, uint64_t latency_ns, uint64_t 
 struct drive_state {
 	uint64_t window;     /* the one that is kept, without probes; 0: none */
 	uint64_t backlog_ms; /* to do all that is wanted; UINT64_MAX: not known */
+	uint64_t completed;  /* cost, as a running count */
 	bool has_waiters;    /* requests wait for the window now */
 	bool saturated;	     /* it works, but has been getting more than it can do */
 };

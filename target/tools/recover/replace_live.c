@@ -3,7 +3,7 @@
  * Part of replace_steps.h: moves one disk while it is served.
  *
  * 1. Prepare the new device, or PATH.part-UUID, and have the daemon copy the disk there
- *    (backup/live_move.h). A repeat waits for that job if it still runs, and otherwise starts over.
+ *    (backup/live_move.h). A repeat waits for that move if it goes on, or else starts over.
  * 2. Wait for the LUN's other jobs and for a RESERVE(6), which the switch would end.
  * 3. In one transaction: give the file its name, have the daemon offer the copy, and change the
  *    LUN's path. The reload reopens the LUN, and hosts get BUSY meanwhile.
@@ -80,28 +80,60 @@ static json_t *find_copy_request(const struct replace_disk *d)
 	return rq;
 }
 
-/* Returns the job as a new reference, or NULL. */
-static json_t *start_copy(struct replacement *p, struct replace_disk *d, struct txn_error *e)
-{
-	const struct txn_options *o = p->r->daemon;
-	json_t *rq = find_copy_request(d), *job;
-
-	job = ask_daemon(o, json_incref(rq), e);
-	if (e->kind == TXN_NOT_FOUND) {
-		txn_error_free(e);
-		remove_unused_copy(p, d);
-		json_object_del(rq, "find");
-		if (replace_prepare_copy(p, d, e))
-			job = ask_daemon(o, json_incref(rq), e);
-	}
-	json_decref(rq);
-	return job;
-}
-
 static bool pause_briefly(const struct txn_options *o, struct txn_error *e)
 {
 	return o->pause(o->arg, NULL, POLL_US) ||
 	       txn_fail(e, TXN_TIMEOUT, "interrupted, but the job continues in the daemon");
+}
+
+/* Returns the job of the disk's move as a new reference, or NULL. One that resumes has none yet. */
+static json_t *find_copy(const struct txn_options *o, const struct replace_disk *d,
+			 struct txn_error *e)
+{
+	json_t *job;
+
+	while ((job = ask_daemon(o, find_copy_request(d), e)) && !json_get_int(job, "job")) {
+		json_decref(job);
+		if (!pause_briefly(o, e))
+			return NULL;
+	}
+	return job;
+}
+
+/* Likewise, but it starts the move if there is none. */
+static json_t *start_copy(struct replacement *p, struct replace_disk *d, struct txn_error *e)
+{
+	const struct txn_options *o = p->r->daemon;
+	json_t *job = find_copy(o, d, e), *rq;
+
+	if (e->kind != TXN_NOT_FOUND)
+		return job;
+	txn_error_free(e);
+	remove_unused_copy(p, d);
+	if (!replace_prepare_copy(p, d, e))
+		return NULL;
+	rq = find_copy_request(d);
+	json_object_del(rq, "find");
+	return ask_daemon(o, rq, e);
+}
+
+/* Follows the move to its next job after an upgrade. Replaces *job. */
+static bool await_copy(const struct txn_options *o, const struct replace_disk *d, json_t **job,
+		       struct txn_error *e)
+{
+	while (!txn_job_wait(o, *job, TXN_UNTIL_CAUGHT_UP, e) && e->kind == TXN_FAILED) {
+		struct txn_error ignored = { TXN_OK };
+		json_t *next = find_copy(o, d, &ignored);
+		const bool resumes = next && json_get_int(next, "job") != json_get_int(*job, "job");
+
+		txn_error_free(&ignored);
+		json_decref(resumes ? *job : next);
+		if (!resumes)
+			break;
+		*job = next;
+		txn_error_free(e);
+	}
+	return !e->kind;
 }
 
 /* Returns a static text for the user, or NULL if nothing holds up the switch. */
@@ -271,7 +303,7 @@ bool replace_move_live(struct replacement *p, struct replace_disk *d, bool *unre
 		       struct txn_error *e)
 {
 	json_t *job = start_copy(p, d, e);
-	bool again = job && txn_job_wait(p->r->daemon, job, TXN_UNTIL_CAUGHT_UP, e);
+	bool again = job && await_copy(p->r->daemon, d, &job, e);
 
 	*unreadable = e->kind == TXN_BACKEND;
 	while (again)

@@ -72,6 +72,17 @@ void cli_job_announce_early(struct cli_job *j, const char *lun)
 	json_decref(status);
 }
 
+void cli_show_moves(json_t *luns)
+{
+	char name[1024];
+	json_t *lun;
+	size_t i;
+
+	json_array_foreach(luns, i, lun)
+		printf("LUN %s is being moved. The copy resumes afterwards\n",
+		       cli_text(lun, CLI_TEXT, name, sizeof(name)));
+}
+
 /* Once for each text. */
 static void print_warning(struct cli_job *j, json_t *warning)
 {

@@ -41,6 +41,8 @@ bool cli_job_report(struct cli_job *j, struct txn_error *e);
 bool cli_await_unused(const struct cli_args *a, const char *lun);
 /* Erases the progress line. */
 void cli_job_clear(struct cli_job *j);
+/* Prints a line for each name of a LUN whose move resumes after a stop or an upgrade. */
+void cli_show_moves(json_t *luns);
 void cli_job_notice(void *job, const char *text); /* prints a line in place of the progress */
 /* Says that the LUN can be used before its restore has ended. After cli_job_begin(). */
 void cli_job_announce_early(struct cli_job *j, const char *lun);

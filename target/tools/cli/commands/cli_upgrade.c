@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include "target/tools/cli/commands/cli_job.h"
 #include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/terminal/cli_error.h"
 #include "target/tools/cli/query/cli_show.h"
@@ -23,6 +24,7 @@ static void show(json_t *result)
 	}
 	if (json_is_true(cli_at(result, "dry_run"))) {
 		printf("would upgrade from %s to %s (%s)\n", from, to, program);
+		cli_show_moves(cli_at(result, "moves"));
 		return;
 	}
 	printf("upgraded from %s to %s (%s, process %lld)\n", from, to, program,
