@@ -16,6 +16,8 @@ struct destination;
  * Returns false if another server has taken over.
  */
 bool config_send(struct destination *d, const struct config_backup *job);
+/* Its destination has the copy of a server that has replaced this one. Does not block. */
+void config_send_note_superseded(const struct config_backup *job);
 
 /* config_keeper_json() with the destinations, or JSON null. Within a visit; does not block. */
 json_t *config_copy_json(config_copy_outdated_fn *outdated, void *arg);

@@ -92,6 +92,7 @@ struct snapshot_set *snapshot_set_alloc(const struct snapshot_provider *provider
 	s->scheduled_at = snapshot_now();
 	s->refs = 1;
 	pthread_mutex_init(&s->lock, NULL);
+	pthread_mutex_init(&s->lineage_lock, NULL);
 	completion_init(&s->begun);
 	sem_init(&s->after.idle, 0, 1);
 	CDS_INIT_LIST_HEAD(&s->pins);
@@ -128,6 +129,7 @@ void snapshot_set_put(struct snapshot_set *s)
 	if (s->provider && s->provider->free)
 		s->provider->free(s);
 	pthread_mutex_destroy(&s->lock);
+	pthread_mutex_destroy(&s->lineage_lock);
 	snapshot_config_free(s->l);
 	snapshot_config_free(s->latest);
 	free(s->data_dir);
