@@ -194,15 +194,16 @@ marked (+) below appear only on a terminal or with *--wide*.
 	instant). *--server* _NAME_ and *--generation* _N_ choose a copy, and *--user* _USER_ the daemon's
 	user. *--with-wwid* keeps the WWID of an empty witness. *--rehearsal --into* _DIRECTORY_ only
 	restores the backups. *--force* accepts all doubts that the plan lists, such as a missing mount.
-	*--failover* is only for *init --from*.
+	*--failover* is only for *init --from*. *--serve-early* is as for *backup restore*.
 
 	*--at* _TIME_ (in UTC, such as '2026-11-22 03:00'; a date alone means 00:00) ignores later copies and
 	versions. Without an earlier one, the oldest copy and the oldest version of a witness are used.
 	*--generation* does not affect the data.
 
 	With *--json* the result is the plan, also with an error: *id*, *complete*, *copy*, *copies*,
-	*hosts_wait*; *luns* (*name*, *fate*, *path*, *size*, *keeps_wwid*, *keeps_reservations*; of a
-	backup *source*, *version* and *time* in seconds; afterwards *state* and *error*); *settings*
+	*hosts_wait*, *serve_early*; *luns* (*name*, *fate*, *path*, *size*, *keeps_wwid*, *keeps_reservations*; of a
+	backup *source*, *version* and *time* in seconds; *incomplete* if a surviving file is still being
+	restored; afterwards *state*, *error* and *served_early*); *settings*
 	(*kind*, *key*, *value*); *owners* (*path*, *scope*; *optional* at a destination);
 	*directories* (below data_dir, created if missing); and the lists of texts *hosts*, *preempted*,
 	*new_secrets*, *files*, *udev_rules*, *notes*, *forced* and *obstacles*. *findings* repeats the
@@ -320,6 +321,7 @@ marked (+) below appear only on a terminal or with *--wide*.
 	too, and waits up to 1 s for the check of a new program. If the program cannot be executed or
 	lacks a library, *status* first allows 30 s for the installation to finish.
 	A gateway also says no if a host's reservation key is missing on a path to a LUN's next owner.
+	It names the LUNs that are being moved; their copies resume after the stop.
 
 *support* [*--config* _FILE_] [_FILE_]
 	Saves the versions, status, histories, sessions, configuration and log as one text file for a
@@ -522,6 +524,15 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 	cannot continue these backups. *--online* and *--no-snapshot* are as for *snapshot rollback*,
 	and *--target* as for *snapshot clone*.
 
+	With *--serve-early*, a single server can serve a file while it is restored. The command still
+	ends only when all data is here. See _/usr/share/doc/holdfast/docs/serve-early.md_.
+
+*backup resume* [*--accept-data-loss* [*--force*]] _LUN_ [_BACKUP_]
+	Waits until a disk that is served early has all its data. _BACKUP_ is another place that has the
+	same version. If blocks are damaged, the command lists the first 100 ranges, and fails.
+	*--accept-data-loss* fills them with zeroes; with *--force* also those of a backup that cannot be
+	read.
+
 *backup open* [*--overlay* _FILE_] _BACKUP_ _LUN_[@_VERSION_] _HOST_ [_NEW_]
 	Serves a version, by default the newest, as the temporary LUN _NEW_ (default: _LUN_-backup)
 	without restoring it. The LUN has a new identity, and a new target that admits only _HOST_. It
@@ -535,7 +546,7 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 	host is logged in. *lun remove*, *lun delete* and *target remove* do the same.
 
 *backup delete* *--force* _BACKUP_ _LUN_@_VERSION_
-	Deletes a version. The others stay valid.
+	Deletes a version, unless a disk is still being restored from it. The others stay valid.
 
 *backup key* [*--min-age* _DURATION_] _BACKUP_
 	Prints the line for authorized_keys with which this server can use that destination.
@@ -552,7 +563,8 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 
 *job cancel* [*--force*] _JOB_
 	Cancels the job with this number, and waits up to 10 s for its end. The command that started
-	it fails, unless the job was nearly complete. Deletions cannot be cancelled. A rollback or
+	it fails, unless the job was nearly complete. Deletions, and the copy of a disk that is
+	served early, cannot be cancelled. A rollback or
 	restore needs *--force*, because its LUN is then not served until you repeat it.
 
 ## Sending and receiving snapshots
@@ -935,8 +947,9 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	and the LUN its *data_offset*. If the device is too small for that, the plan says so.
 
 	A healthy disk that is served stays online. The daemon copies it as a job, and repeats the hosts'
-	writes in the copy. *job cancel* ends that move, and the plan's later ones. If the copy meets a read
-	error, the disk is copied offline like any other, unless it is in use.
+	writes in the copy. *job cancel* ends that move, and the plan's later ones. The copy resumes after
+	an upgrade or a clean stop. If it meets a read error, the move fails and the disk stays online;
+	a repeat copies it offline, unless it is in use.
 
 	After an offline copy, the command asks before it fills unreadable ranges from snapshots that are newer
 	than the backup, then from the backup, and else with zeroes. Without a terminal it fails instead,
