@@ -130,6 +130,25 @@ class Tables(OpenTest):
         self.assertEqual(self.caches(), [])
 
 
+class OtherDisks(BackupTest):
+    def first_run_reads(self, name):
+        self.text("lun", "add", "kvm", name, "size=1M")
+        self.text("backup", "add", name, f"luns={name}", f"to={self.to}", "manual=on")
+        before = bytes_read(self.daemon.process.pid)
+        self.text("backup", "run", name)
+        return bytes_read(self.daemon.process.pid) - before
+
+    def test_a_first_run_reads_only_their_last_manifests(self):
+        self.add_job("manual=on", "keep_last=99")
+        self.backup()
+        self.backup()
+        before = self.first_run_reads("first")
+        for path in self.repository.glob("disk/*.json"):
+            if path.stem != self.newest:
+                path.write_text(path.read_text() + " " * (M // 2))
+        self.assertLess(self.first_run_reads("second") - before, M // 4)
+
+
 class LargeDisk(BackupTest):
     SIZE = 1 << 40
 

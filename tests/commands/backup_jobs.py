@@ -2,10 +2,11 @@
 """Backup jobs that are left alone: their LUNs, mounts, keys and snapshots, and a new server."""
 import pathlib
 import shutil
+import time
 
 from backup_fixture import BLOCK, DAY, HOUR, BackupTest, OnDevice, run
 from command import PROGRAMS, TARGET, main, soon
-from injector import FAIL, Injected
+from injector import FAIL, HOLD, Injected
 from service import STORED
 
 
@@ -359,6 +360,54 @@ class Online(Injected, JobTest):
         self.assertIn("copies of one disk", self.text(*self.RESTORE, "--force"))
         self.assert_served_as(self.wwid)
         self.assert_data(self.disk, self.pages)
+
+
+class TwoDestinations(Injected, JobTest):
+    """The job `far` has taken its snapshot, and its destination does not write."""
+
+    def hold_far_job(self):
+        self.write(1, 2)
+        self.add_job("manual=on")
+        self.text("backup", "add", "far", "luns=disk", f"to={self.dir}/far", "manual=on")
+        self.injector.arm(HOLD, 1, "pwrite .qcow2")
+        self.text("backup", "run", "--no-wait", "far")
+        soon(self.injector.hit)
+        self.injector.stop_counting()
+
+    def use_reflinks(self):
+        self.daemon.kill()
+        run("truncate", "-s", "512M", self.dir / "xfs")
+        run("mkfs.xfs", "-q", self.dir / "xfs")
+        run("mount", "-o", "loop", self.dir / "xfs", self.dir / "data")
+        self.addCleanup(run, "umount", "-l", self.dir / "data")
+        for name in "state", "state.disks":
+            shutil.rmtree(self.dir / name, ignore_errors=True)
+        self.start_daemon()
+
+    def test_one_job_does_not_stop_the_other(self):
+        self.use_reflinks()
+        self.hold_far_job()
+        for block in 3, 4:
+            self.write(block)
+            self.backup()
+        self.injector.disarm()
+        self.idle()
+        self.write(5)
+        self.assertEqual((self.backup(), self.json("backup", "run", "far")["luns"][0]["read"] // BLOCK), ((1, 1), 3))
+        self.assert_all_good()
+        self.assertEqual(self.warnings(), [])
+
+    def test_without_reflinks_they_take_turns(self):
+        """A second snapshot would be a full copy."""
+        self.mount(self.dir / "data/small", "64M")
+        self.text("lun", "delete", "--force", "disk")
+        self.text("lun", "add", "kvm/0", "disk", "path=small/disk.img", f"size={self.SIZE}")
+        self.hold_far_job()
+        self.request(cmd="backup run", source="job")
+        time.sleep(.5)
+        self.assertEqual(list(self.repository.glob("disk/*")), [])
+        self.injector.disarm()
+        self.wait_for("ok")
 
 
 class NewDevice(OnDevice, NewServer):

@@ -53,6 +53,14 @@ class Healthy(MoveTest):
         self.text("lun", "delete", "--force", "second")
         self.assertFalse((self.new / "second.img").exists())
 
+    def test_a_file_that_shrank_offline_is_measured_again(self):
+        self.config.write_text(self.config.read_text().replace(self.store(), "path: second.img"))
+        self.text("reload")
+        self.text("lun", "offline", "--force", "second")
+        os.truncate(self.data / "second.img", 2 * M)
+        self.assertEqual(self.recover(f"second={self.new}/second.img"), "moved")
+        self.assert_bytes("second", (self.data / "second.img").read_bytes())
+
     def test_the_old_drive_comes_back(self):
         """In the place of the new one, after a restore and after a move."""
         self.stop()

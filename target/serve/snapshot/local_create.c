@@ -325,6 +325,7 @@ int local_prepare(struct snapshot_member *m, struct error *e)
 	snapshot_set_leave(s);
 	if (err)
 		return err;
+	s->lacks_reflinks = !o.reflink;
 	if (o.reflink && !o.temporary)
 		m->info.method = SNAPSHOT_REFLINK;
 	if (m->info.method != SNAPSHOT_COMMAND)
