@@ -948,8 +948,8 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 	A healthy disk that is served stays online. The daemon copies it as a job, and repeats the hosts'
 	writes in the copy. *job cancel* ends that move, and the plan's later ones. The copy resumes after
-	an upgrade or a clean stop. If it meets a read error, the move fails and the disk stays online;
-	a repeat copies it offline, unless it is in use.
+	an upgrade or a clean stop. If it meets a read error, the move fails and the disk stays online.
+	With *--hosts-restarted*, the disk is then copied offline, unless it is in use.
 
 	After an offline copy, the command asks before it fills unreadable ranges from snapshots that are newer
 	than the backup, then from the backup, and else with zeroes. Without a terminal it fails instead,

@@ -369,6 +369,10 @@ class OnFailingFileSystem(MoveTest):
         self.drive.fail_file(self.data / "second.img", offset, length)
         self.expected[offset:offset + length] = bytes([becomes]) * length
 
+    def start_offline(self, *arguments):
+        self.text("lun", "offline", "--force", "second")
+        return self.start(*arguments)
+
 
 class Ext4(OnFailingFileSystem):
     def test_it_has_gone_read_only(self):
@@ -379,7 +383,7 @@ class Ext4(OnFailingFileSystem):
         subprocess.run(["sh", "-c", "touch $0/x; sync -f $0; touch $0/y", self.data], stderr=subprocess.DEVNULL, check=False)
         with self.assertRaisesRegex(OSError, "Read-only"):
             (self.data / "z").touch()
-        self.assertEqual(self.recover(self.mapping), "moved moved moved")
+        self.assertEqual(self.recover(self.mapping, "--hosts-restarted"), "moved moved moved")
         for name, lun in self.luns().items():
             if lun["state"] == "failed":  # its last flush
                 self.assertIn(f"holdfast lun recover {name}", self.attempt("--plan", self.result["id"]).out)
@@ -448,26 +452,27 @@ class Ext4(OnFailingFileSystem):
             file.write(b"x")
         self.damage(188 * K, 4 * K, 1)
         self.damage(192 * K, 4 * K, 0)
-        self.assertEqual(self.ranges(self.start(self.mapping, CONSENT), "second"), [(188 * K, 4 * K, "backup"), (192 * K, 4 * K, "zeroes")])
+        self.assertEqual(self.ranges(self.start_offline(self.mapping, CONSENT), "second"),
+                         [(188 * K, 4 * K, "backup"), (192 * K, 4 * K, "zeroes")])
         self.assert_bytes("second", self.expected)
 
     def test_no_backup_and_a_cancelled_move(self):
         self.repository.rename(self.root / "away")
         self.damage(8 * K, 4 * K, 0)
         moved = f"second={self.new}/second.img"
-        first = self.start(moved)
+        first = self.start_offline(moved)
         self.assertIn("with zeroes", first["error"]["message"])
         self.text("lun", "online", "second")
         self.write("second", 0, 4 * K, 5)
         self.expected[:4 * K] = b"\5" * 4 * K
         self.assertIn("its move was cancelled", self.attempt("--plan", first["id"], CONSENT).err)
-        self.assertEqual(self.ranges(self.start(moved, CONSENT), "second"), [(8 * K, 4 * K, "zeroes")])
+        self.assertEqual(self.ranges(self.start_offline(moved, CONSENT), "second"), [(8 * K, 4 * K, "zeroes")])
         self.assert_bytes("second", self.expected)
         self.assertEqual([path.name for path in self.new.glob("second*")], ["second.img"])
 
     def test_the_old_file_changes_before_the_repeat(self):
         self.damage(8 * K, 4 * K, 1)
-        self.start(f"second={self.new}/second.img")
+        self.start_offline(f"second={self.new}/second.img")
         with open(self.data / "second.img", "r+b") as file:
             self.expected[2 * M:2 * M + 4 * K] = b"\6" * 4 * K
             os.pwrite(file.fileno(), b"\6" * 4 * K, 2 * M)
@@ -476,7 +481,7 @@ class Ext4(OnFailingFileSystem):
 
     def test_another_file_has_the_old_name_at_the_repeat(self):
         self.damage(8 * K, 4 * K, 1)
-        self.start(f"second={self.new}/second.img")
+        self.start_offline(f"second={self.new}/second.img")
         (self.data / "second.img").rename(self.data / "aside")
         (self.data / "second.img").write_bytes(b"\7" * 4 * M)
         shutil.chown(self.data / "second.img", "daemon")
@@ -489,7 +494,7 @@ class Ext4(OnFailingFileSystem):
         self.new.mkdir()
         run("mount", "--bind", self.root / "drive", self.new)
         try:
-            self.start(f"second={self.new}/second.img")
+            self.start_offline(f"second={self.new}/second.img")
         finally:
             run("umount", self.new)
         self.assertIn(f"was planned on the file system of {self.new}", self.attempt(CONSENT).err)
@@ -607,7 +612,7 @@ class OnFailingDevice(MoveTest):
 class Device(OnFailingDevice):
     def test_a_long_run_of_errors(self):
         self.drive.fail(M + 4 * K, 5 * M)
-        self.assertEqual(self.ranges(self.start(self.moved, CONSENT), "second"), [(M + 4 * K, 5 * M, "backup")])
+        self.assertEqual(self.ranges(self.start(self.moved, CONSENT, "--hosts-restarted"), "second"), [(M + 4 * K, 5 * M, "backup")])
         self.expected[M + 4 * K:6 * M + 4 * K] = bytes(5 * M)
         self.assert_bytes("second", self.expected)
 
@@ -652,7 +657,7 @@ class Device(OnFailingDevice):
         injector, plan = Injector(self.dir / "faults"), self.plan(self.moved)["id"]
         self.environment = injector.environment
         self.drive.hang("flush")
-        command = self.in_background("--plan", plan, self.moved)
+        command = self.in_background("--plan", plan, self.moved, "--hosts-restarted")
         soon(lambda: "being-moved" in self.config.read_text())
         injector.arm(HOLD, 50, "connect")
         soon(injector.hit)
@@ -674,7 +679,7 @@ class Device(OnFailingDevice):
 
     def test_it_vanishes_and_comes_back(self):
         self.drive.fail(4 * M)
-        self.assertEqual(self.ranges(self.start(self.moved), "second"), [(4 * M, 4 * M, None)])
+        self.assertEqual(self.ranges(self.start(self.moved, "--hosts-restarted"), "second"), [(4 * M, 4 * M, None)])
         self.drive.heal()
         self.drive.vanish()
         self.daemon.kill()
@@ -698,7 +703,7 @@ class Device(OnFailingDevice):
             return self.drive.read(M, 4 * K) != self.expected[M:M + 4 * K]
         soon(is_cached)
         self.drive.read_only()
-        self.assertEqual(self.recover(self.moved), "moved")
+        self.assertEqual(self.recover(self.moved, "--hosts-restarted"), "moved")
         self.assertNotEqual(self.drive.read(M, 4 * K), self.expected[M:M + 4 * K])
         self.assert_bytes("second", self.expected)
         self.assertIn(self.luns()["second"]["state"], ("failed", "offline"))  # whether the daemon knew of it before the plan

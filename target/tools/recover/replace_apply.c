@@ -90,6 +90,27 @@ static bool move_offline(struct replacement *p, struct replace_disk *d, struct t
 	return replace_copy(p, d, e) && !asks_later(p, d) && finish_move(p, d, e);
 }
 
+/* Only the offline copy gets past errors. e has the first of those. */
+static bool fall_back(struct replacement *p, struct replace_disk *d, struct txn_error *e)
+{
+	struct txn_error refusal = { TXN_OK };
+
+	if (!prepare_offline(p, d, &refusal)) {
+		txn_advise(e, "take the disk out of use and offline, and repeat this command (%s)",
+			   refusal.message);
+		txn_error_free(&refusal);
+		return false;
+	}
+	p->dialog->warn(p->r->daemon->arg, e->message);
+	txn_error_free(e);
+	d->live = d->filled = false;
+	d->copied = 0;
+	json_put_bool(d->item, "stays_online", false);
+	recover_io(p->r, replace_store(p, d), "write", PATH_IN(p->r->work, RECOVER_PLAN));
+	return txn_error_move(e, &p->r->error) && replace_take_offline(p, d, e) &&
+	       reread_config(p->r, e) && move_offline(p, d, e);
+}
+
 static bool move_live(struct replacement *p, struct replace_disk *d, struct txn_error *e)
 {
 	bool unreadable;
@@ -99,7 +120,9 @@ static bool move_live(struct replacement *p, struct replace_disk *d, struct txn_
 	if (replace_move_live(p, d, &unreadable, e))
 		return check_moved(p->r, d, e);
 	p->stopped = !unreadable;
-	/* Only the offline copy gets past errors, and that is for the administrator to decide. */
+	/* Only the administrator knows that no host needs the disk for as long as that copy takes. */
+	if (unreadable && p->r->hosts_restarted)
+		return fall_back(p, d, e);
 	if (unreadable && !e->advice)
 		txn_advise(e,
 			   "the disk is still served from there. To copy what can be read, take it "
