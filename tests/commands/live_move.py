@@ -389,6 +389,20 @@ class Files(LiveTest):
                 self.text("host", "admit", "--all")
                 self.assert_unmoved()
 
+    def test_a_copy_does_not_resume_in_another_file(self):
+        """Its size and time are those of the copy."""
+        def replace(part):
+            other, st = part.with_name("other"), part.stat()
+            other.write_bytes(bytes(st.st_size))
+            os.chown(other, st.st_uid, st.st_gid)
+            os.utime(other, ns=(st.st_atime_ns, st.st_mtime_ns))
+            other.rename(part)
+
+        self.interrupt(lambda part: self.restart(lambda: replace(part)))
+        soon(lambda: "changed or replaced" in self.daemon.text())
+        self.assertEqual(self.recover(self.moved), "moved")
+        self.assert_served_from(self.new / "second.img")
+
     def test_a_copy_does_not_resume_after_a_crash(self):
         self.interrupt(lambda _: (self.restart(), self.daemon.kill(), self.start_daemon()))
         with self.writing():

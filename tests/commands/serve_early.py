@@ -291,6 +291,15 @@ class Trouble(EarlyTest):
         self.text("backup", "resume", "disk", intact)
         self.assert_completes()
 
+    def test_another_address_has_other_data_under_the_same_name(self):
+        other = self.copy_repository()
+        manifest = other / f"disk/{self.first}.json"
+        digest = json.loads(manifest.read_text())["digest"]
+        manifest.write_text(manifest.read_text().replace(digest, digest[::-1]))
+        self.begin().kill()
+        self.fails("no such version", "backup", "resume", "disk", other)
+        self.assert_completes()
+
     def test_the_version_is_abandoned_for_another(self):
         self.write(60)
         self.backup()
@@ -439,6 +448,12 @@ class Recovery(RecoverTest):
         self.assertEqual([lun.get("served_early", False) for lun in self.result["luns"]], [True, True, False])
         self.assertEqual((self.values(), [lun["restore"] for lun in self.luns().values()]), ([1, 1, 1], [None] * 3))
         self.assert_series_continues()
+
+    def test_a_source_that_the_daemon_cannot_read(self):
+        self.lose("data")
+        run("cp", "-r", self.repository, self.dir / "copy")
+        shutil.rmtree(self.repository)
+        self.is_refused("belongs to another user", "--serve-early", "--hosts-restarted", self.dir / "copy")
 
     def test_a_second_loss_of_the_server(self):
         """A damaged block keeps the disk incomplete. The backup then has a new address, where that block is intact."""
