@@ -3,10 +3,10 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "backends/incomplete_parts.h"
 #include "target/runtime/base/deadline.h"
-#include "target/runtime/base/min.h"
 
 enum {
 	CHECK_MS = 400, /* also the least wait: Windows repeats a command only 55 times */
@@ -22,7 +22,7 @@ enum {
 
 static bool overlap(struct block_range a, struct block_range b)
 {
-	return max_u64(a.first, b.first) < min_u64(a.end, b.end);
+	return MAX(a.first, b.first) < MIN(a.end, b.end);
 }
 
 static bool contains(struct block_range r, uint64_t block)
@@ -37,7 +37,7 @@ static uint64_t find_bit(const uint8_t *bitmap, struct block_range r, bool set)
 
 	while (block < r.end && bitmap_has(bitmap, block) != set)
 		block += block % 8 || bitmap[block / 8] != (set ? 0 : UINT8_MAX) ? 1 : 8;
-	return min_u64(block, r.end);
+	return MIN(block, r.end);
 }
 
 /* A complete disk has no bitmaps. */
@@ -83,7 +83,7 @@ static struct block_range first_unclaimed(const struct incomplete *disk, struct 
 			r.end = claim.first;
 			return (struct block_range){ r.first, find_bit(disk->present, r, true) };
 		}
-		r.first = min_u64(claim.end, r.end);
+		r.first = MIN(claim.end, r.end);
 	}
 	return (struct block_range){ r.end, r.end };
 }
@@ -99,8 +99,7 @@ static bool needs_any(const struct incomplete_request *rq, struct block_range r)
 {
 	for (unsigned side = 0; side < 2; side++) {
 		const struct block_range edge = edge_of(rq, side);
-		const struct block_range both = { max_u64(edge.first, r.first),
-						  min_u64(edge.end, r.end) };
+		const struct block_range both = { MAX(edge.first, r.first), MIN(edge.end, r.end) };
 
 		if (overlap(edge, r) && !has_all(rq->disk->present, both))
 			return true;
@@ -335,7 +334,7 @@ static struct block_range first_unfetched(const struct incomplete *disk, struct 
 
 	while ((run = first_unclaimed(disk, r)).first < r.end && is_fetched(disk, run.first))
 		r.first = run.first + 1;
-	run.end = min_u64(run.end, run.first + INCOMPLETE_RUN_MAX);
+	run.end = MIN(run.end, run.first + INCOMPLETE_RUN_MAX);
 	return run;
 }
 
@@ -382,7 +381,7 @@ void incomplete_give_back(struct incomplete *disk, unsigned fetcher)
 static uint64_t scan(struct incomplete *disk, struct block_range r, bool present)
 {
 	for (uint64_t end = r.first; r.first == end && end < r.end;) {
-		end = min_u64(r.end, r.first + SCAN_BLOCKS);
+		end = MIN(r.end, r.first + SCAN_BLOCKS);
 		pthread_mutex_lock(&disk->lock);
 		if (disk->present)
 			r.first = find_bit(disk->present, (struct block_range){ r.first, end },
@@ -398,13 +397,13 @@ struct block_range incomplete_next_missing(struct incomplete *disk, uint64_t fro
 					   uint64_t gap)
 {
 	const uint64_t first = scan(disk, (struct block_range){ from, disk->blocks }, false);
-	const uint64_t limit = first + min_u64(most, disk->blocks - first);
+	const uint64_t limit = first + MIN(most, disk->blocks - first);
 	uint64_t next = first, end;
 
 	do {
 		end = scan(disk, (struct block_range){ next, limit }, true);
-		next = scan(disk, (struct block_range){ end, min_u64(end + gap, limit) }, false);
-	} while (next < min_u64(end + gap, limit));
+		next = scan(disk, (struct block_range){ end, MIN(end + gap, limit) }, false);
+	} while (next < MIN(end + gap, limit));
 	return (struct block_range){ first, end };
 }
 
@@ -436,7 +435,7 @@ static void start_fill(struct incomplete *disk, struct block_range run, const ui
 	}
 	*rq = (struct incomplete_request){ .io = { .op = IO_WRITE,
 						   .off = off,
-						   .len = min_u64(bytes, disk->header.size - off),
+						   .len = MIN(bytes, disk->header.size - off),
 						   .buf = buf,
 						   .done = request_done },
 					   .disk = disk,

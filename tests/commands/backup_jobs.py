@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Backup jobs that are left alone: their LUNs, mounts, keys and snapshots, and a new server."""
+import json
 import pathlib
 import shutil
 import time
@@ -392,6 +393,8 @@ class TwoDestinations(Injected, JobTest):
             self.backup()
         self.injector.disarm()
         self.idle()
+        [lineage] = self.dir.glob("state/*.lineage")
+        self.assertEqual(len(json.loads(lineage.read_text())["heads"]), 2)
         self.write(5)
         self.assertEqual((self.backup(), self.json("backup", "run", "far")["luns"][0]["read"] // BLOCK), ((1, 1), 3))
         self.assert_all_good()

@@ -3,6 +3,7 @@
 import pathlib
 import re
 import subprocess
+import time
 
 from command import main, soon
 from fixture import Program
@@ -10,14 +11,14 @@ from manual import guide, guide_shows
 from manual_fixture import ENVIRONMENT, GuideTest
 
 CSV1 = {"lun": 0}
-OWN = "/etc/holdfast", "/var/lib/holdfast", "/var/lib/holdfast.disks", "/srv/holdfast"
+OWN = "/etc/holdfast", "/var/lib/holdfast", "/var/lib/holdfast.disks", "/srv/holdfast", "/srv/nas"
 KEYS = pathlib.Path("/home/hfbackup/.ssh/authorized_keys")
 
 
 class Confirming(GuideTest):
-    def confirm(self, page, name):
+    def confirm(self, command):
         """The command asks only on a terminal, where it also shows its progress and erases that again."""
-        (self.dir / "command").write_text(guide(page, name))
+        (self.dir / "command").write_text(command)
         return self.shell(r"set -o pipefail; echo yes | script -qe --echo never -c 'sh command' /dev/null | sed 's/\r$//; s/\r.*\r//'")
 
 
@@ -32,7 +33,7 @@ class DeadArray(Confirming):
         self.initiators.does("fill", self.log_in("hv1", "data"), CSV1, 0, 512, 7)
         self.shell("holdfast backup add nightly luns=csv1,sql to=/mnt/backup/storage manual=on; holdfast backup run nightly\n"
                    "systemctl stop holdfast; umount /srv; systemctl start holdfast")
-        guide_shows("serve-early", "served", self.confirm("serve-early", "replace"))
+        guide_shows("serve-early", "served", self.confirm(guide("serve-early", "replace")))
         self.run_guide("serve-early", "resume")
         self.assertEqual(self.initiators.read(self.log_in("hv2", "data"), CSV1), 7)
 
@@ -78,17 +79,23 @@ class TwoSites(Confirming):
 
     def test_a_test_a_takeover_and_the_way_back(self):
         self.host_finds(0, then_writes=1)
+        session = self.log_in("hv1", "data")
+        for mib in 1, 2:  # or each write would replace most of the data
+            self.initiators.does("fill", session, CSV1, mib * 2048, 512, 9)
+        self.initiators.tell("logout", session)
         self.run_guide("second-site", "account")
         self.run_guide("second-site", "job", replace={"ssh root@standby": "sh -c"})
         self.await_backups()
+        self.shell("install -d -o holdfast /srv/nas; holdfast backup add nas targets=data to=/srv/nas manual=on\n"
+                   "holdfast backup run nas; holdfast backup run offsite")
         self.host_finds(1, then_writes=2)  # which the takeover loses
 
         self.go_to("standby")
         self.prepare_takeover()
-        self.confirm("second-site", "rehearse")
+        self.confirm(guide("second-site", "rehearse"))
         with open("/srv/rehearsal/data/csv1.img", "rb") as disk:
             self.assertEqual(disk.read(512), b"\1" * 512)
-        self.assertIn("LUN csv1 is served now", self.confirm("second-site", "takeover"))
+        self.assertIn("LUN csv1 is served now", self.confirm(guide("second-site", "takeover")))
         self.run_guide("second-site", "check", exact=True)
         self.host_finds(1, then_writes=3)
         soon(lambda: len({path.name.split("-")[3] for path in pathlib.Path("/srv/backup").glob(".holdfast-config-*")}) == 2)
@@ -106,17 +113,20 @@ class TwoSites(Confirming):
         versions = set(pathlib.Path("/srv/backup").glob("*/*.json"))
         self.assertTrue(self.attempt("holdfast backup run offsite").returncode)
         self.assertEqual(set(pathlib.Path("/srv/backup").glob("*/*.json")), versions)
+        time.sleep(1)  # versions have whole seconds
+        self.shell("holdfast backup run nas")  # the newest version of all, but of an outdated disk
         keys = KEYS.read_text()
         self.shell("mv /srv/holdfast /srv/kept; mkdir /srv/holdfast")
         self.run_guide("second-site", "aside")
         self.shell("rmdir /srv/holdfast.old; mv /srv/kept /srv/holdfast")
         self.assertIn("another server has taken over since", self.attempt(guide("second-site", "return").strip() + " -n").stdout)
         self.shell("mv /srv/holdfast /srv/holdfast.old")
-        self.confirm("second-site", "return")
+        self.assertIn("added to /srv/nas since the takeover are ignored", self.confirm(guide("second-site", "return")))
         self.host_finds(3, then_writes=4)
         witnesses = set(pathlib.Path("/srv/backup").glob("witness-*/*.json"))
         self.run_guide("second-site", "continues")
         self.assertTrue(set(pathlib.Path("/srv/backup").glob("witness-*/*.json")) - witnesses)
+        self.shell("holdfast backup run nas")
         self.assertEqual([problem for problem in self.request(cmd="status")["problems"] if re.match("backup|config", problem["kind"])], [])
         self.assertEqual((KEYS.read_text(), self.shell("find /srv/backup ! -user hfbackup")), (keys, ""))
 

@@ -326,6 +326,17 @@ class Backups(RecoverTest):
         self.recover(self.data, RESTARTED)
         self.assertEqual((self.values(), self.same_wwids(), self.login("b")), ([2, 2, 2], list(NUMBERS), None))
 
+    def test_another_server_at_the_destination_has_not_taken_over(self):
+        """The recovered server sends its copy at once, although its job is manual."""
+        [own] = self.copies(self.repository)
+        other = self.repository / f".holdfast-config-{'f' * 16}-{1 << 32:016x}-{1:016x}.json"
+        run("cp", "-a", own, other)
+        other.write_text(seal(json.loads(own.read_text()) | {"server": "f" * 16, "recovered": 1 << 32}))
+        self.lose()
+        self.recover(self.data, RESTARTED)
+        soon(lambda: len(self.copies(self.repository)) == 3)
+        self.assertNotIn("taken over", self.holdfast("status").out)
+
     def test_starting_over_with_the_forgotten_drive(self):
         self.text("lun", "add", "kvm", "newer", "size=1M")
         self.lose()

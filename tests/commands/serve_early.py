@@ -5,13 +5,15 @@ import os
 import pathlib
 import shutil
 import signal
+import struct
 import subprocess
 import tarfile
+import time
 
 import nexus
-from backup_fixture import BLOCK, DAY, PAGE, M, frame, run
+from backup_fixture import BLOCK, DAY, HOUR, PAGE, M, frame, run
 from command import IQN, ISCSI_PORT, PROGRAMS, TARGET, main, soon
-from injector import FAIL, MODES, Injected, sweep
+from injector import FAIL, HOLD, MODES, Injected, sweep
 from month import previous_release
 from recover_fixture import RecoverTest
 from serve_early_fixture import CHECK_CONDITION, GOOD, LAST, PAGES, EarlyTest
@@ -109,6 +111,15 @@ class Served(EarlyTest):
         self.fails("still being restored", "lun", "add", "kvm", "view", f"path={self.dir}/view.img", "readonly=on")
         self.assert_completes()
 
+    def test_a_scheduled_backup_waits_for_the_data(self):
+        self.begin().kill()
+        self.set_time(self.now + 2 * HOUR)
+        self.text("backup", "set", "job", "manual=off", "every=1h")
+        time.sleep(1.5)  # the schedule is checked once a second
+        self.assertIsNone(self.job()["error"])
+        self.assert_completes()
+        soon(lambda: self.first < max(self.versions()))
+
     def test_a_deleted_lun_leaves_nothing(self):
         self.begin().kill()
         self.text("backup", "remove", "job")
@@ -165,8 +176,10 @@ class Stored(EarlyTest):
 class PinTest(EarlyTest):
     def another_server_saves(self, program, *names):
         """As retention does. Returns the answer."""
-        requests = {"op": "hello", "protocol": 1, "directory": str(self.repository), "write": True}, {"op": "expire", "lun": "disk", "names": names}
-        return subprocess.run([program, "backup", "serve", self.repository], input=b"".join(frame(b"J", json.dumps(r).encode()) for r in requests),
+        requests = ({"op": "hello", "protocol": 1, "directory": str(self.repository), "write": True},
+                    {"op": "expire", "lun": "disk", "names": names})
+        return subprocess.run([program, "backup", "serve", self.repository],
+                              input=b"".join(frame(b"J", json.dumps(r).encode()) for r in requests),
                               stdout=subprocess.PIPE, check=True).stdout
 
     def begin_in_the_middle(self):
@@ -266,7 +279,7 @@ class Trouble(EarlyTest):
         command = self.begin_damaged()
         self.assertEqual((self.read(3 * PAGES), self.put(3 * PAGES + 1), self.put(4 * PAGES, PAGES)), (MEDIUM_ERROR, CHECK_CONDITION, GOOD))
         self.assert_reads(2 * PAGES, 4 * PAGES)
-        self.assertEqual([(kind, problem["level"]) for kind, problem in self.problems().items()], [("backup_restoring_damaged", "critical")])
+        self.assertEqual({kind: problem["level"] for kind, problem in self.problems().items()}, {"backup_restoring_damaged": "critical"})
         self.assertIn("more of its data", self.answer(cmd="backup resume", lun="disk", accept_data_loss=True)["error"])
         self.set_link()
         status, out = self.outcome(command)
@@ -386,6 +399,22 @@ class Syncs(Injected, EarlyTest):
                 self.assertEqual(bit, nth == 2)
                 self.assertEqual(self.put(page, PAGES), GOOD)
         self.crash()
+        self.assert_completes()
+
+    def test_no_fetch_overwrites_what_a_host_is_writing(self):
+        self.text("lun", "set", "--force", "disk", "engine=workers")  # whose calls can be held
+        self.begin().kill()
+        self.assertEqual(self.sense(), "")
+        self.injector.arm(HOLD, 1, "fallocate disk.img")
+        self.session.send(0, struct.pack(">BBQI2x", 0x93, 8, 30 * BLOCK // 512, BLOCK // 512), bytes(512))  # WRITE SAME with UNMAP
+        soon(self.injector.hit)
+        self.injector.stop_counting()
+        self.set_link()
+        soon(lambda: self.restore()["done"] >= self.SIZE - BLOCK)
+        del self.pages[30 * PAGES]
+        self.assertEqual(self.disk.read_bytes()[30 * BLOCK:][:PAGE], bytes(PAGE))
+        self.injector.disarm()
+        self.assertEqual(self.session.status(), GOOD)
         self.assert_completes()
 
 

@@ -127,7 +127,11 @@ class EarlyTest(BackupTest):
         return status
 
     def assert_reads(self, *pages):
-        self.assertEqual([page for page in pages if self.read(page) != self.pages.get(page, bytes(PAGE))], [])
+        """As a host does, it repeats a read that gets BUSY while the daemon connects to the backup."""
+        found = {}
+        for page in pages:
+            soon(lambda page=page: found.update({page: self.read(page)}) or found[page] != "busy")
+        self.assertEqual([page for page in pages if found[page] != self.pages.get(page, bytes(PAGE))], [])
 
     def assert_completes(self):
         self.set_link()

@@ -123,7 +123,7 @@ void mirror_await_reads(struct mirror *m);
 
 /* With the lock: puts the hosts' changes into the data that was read. */
 void mirror_piece_merge(struct mirror_piece *p);
-/* These two with lu_lock. The first returns when all I/O that has not passed the filter has ended. */
+/* These two with lu_lock. The first waits for all I/O that has not passed the filter. */
 void mirror_insert_filter(struct mirror *m);
 void mirror_remove_filter(struct mirror *m);
 

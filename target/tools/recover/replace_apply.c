@@ -120,7 +120,7 @@ static bool move_live(struct replacement *p, struct replace_disk *d, struct txn_
 	if (replace_move_live(p, d, &unreadable, e))
 		return check_moved(p->r, d, e);
 	p->stopped = !unreadable;
-	/* Only the administrator knows that no host needs the disk for as long as that copy takes. */
+	/* Only the administrator knows that no host needs the disk for that long. */
 	if (unreadable && p->r->hosts_restarted)
 		return fall_back(p, d, e);
 	if (unreadable && !e->advice)

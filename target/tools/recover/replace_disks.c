@@ -367,6 +367,7 @@ bool replace_plan_disks(struct recover *r)
 	json_t *lun;
 	size_t i;
 
+	recover_drop_replaced_versions(r);
 	recover_apply_time(r);
 	json_array_foreach(json_object_get(r->plan, "luns"), i, lun) {
 		plan_disk(r, lun);
