@@ -405,13 +405,13 @@ class Syncs(Injected, EarlyTest):
         self.text("lun", "set", "--force", "disk", "engine=workers")  # whose calls can be held
         self.begin().kill()
         self.assertEqual(self.sense(), "")
-        self.injector.arm(HOLD, 1, "fallocate disk.img")
-        self.session.send(0, struct.pack(">BBQI2x", 0x93, 8, 30 * BLOCK // 512, BLOCK // 512), bytes(512))  # WRITE SAME with UNMAP
+        self.injector.arm(HOLD, 1, "pwrite disk.img")
+        self.session.send(0, struct.pack(">BxQI2x", 0x8a, 30 * BLOCK // 512, BLOCK // 512), b"\7" * BLOCK)
         soon(self.injector.hit)
         self.injector.stop_counting()
         self.set_link()
         soon(lambda: self.restore()["done"] >= self.SIZE - BLOCK)
-        del self.pages[30 * PAGES]
+        self.pages |= {30 * PAGES + n: b"\7" * PAGE for n in range(PAGES)}
         self.assertEqual(self.disk.read_bytes()[30 * BLOCK:][:PAGE], bytes(PAGE))
         self.injector.disarm()
         self.assertEqual(self.session.status(), GOOD)
