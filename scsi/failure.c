@@ -56,8 +56,8 @@ static const struct row {
 	{ -EIO,		SENSE_READ_ERROR, SENSE_WRITE_FAULT, SENSE_WRITE_FAULT },
 	{ -ENODATA,	SENSE_READ_ERROR, SENSE_WRITE_FAULT, SENSE_WRITE_FAULT },
 	{ -EILSEQ,	SENSE_READ_ERROR, SENSE_WRITE_FAULT, SENSE_WRITE_FAULT },
-	/* The backup lacks a block of an incomplete disk, which a write of a part has to read. */
-	{ -ENOMSG,	SENSE_READ_ERROR, SENSE_READ_ERROR, SENSE_WRITE_FAULT },
+	/* The backup lacks a block of an incomplete disk. */
+	{ -ENOMSG,	SENSE_READ_ERROR, SENSE_WRITE_FAULT, SENSE_WRITE_FAULT },
 
 	/*
 	 * No space left. This failure has its own code everywhere (SBC-3 4.7.3.6). Linux reports

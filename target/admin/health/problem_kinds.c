@@ -639,7 +639,7 @@ const struct problem_row problem_rows[PROBLEM_KINDS] = {
 	  { { "run the job", "holdfast backup run %s" },
 	    { "list the versions", "holdfast backup list %s" } } },
 	[PROBLEM_BACKUP_RESTORING] = { "backup_restoring", PART_BACKUPS,
-	  "%s is still being restored",
+	  "Disk %s is still being restored",
 	  "Hosts can use the disk, but more slowly. It has no snapshots or backups yet, and a part "
 	  "of its data is only in the backup.",
 	  "Keep the backup connected until the restore has ended.",
