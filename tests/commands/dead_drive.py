@@ -16,8 +16,8 @@ HARMLESS = """lun list; lun show disk; lun recover disk; lun adopt disk; lun add
     lun map disk a; lun unmap --force disk b; lun resize disk 2M; lun resize disk; snapshot create disk two; snapshot list;
     snapshot clone --force disk@one clone; snapshot send disk@one {dir}/stream; snapshot rollback --force disk@one;
     snapshot delete disk@one; backup run job; backup list job; backup verify job; backup restore --force job disk;
-    backup restore --force job disk copy; backup set job keep_last=2; pr show disk; pr history disk; pr export disk; pr prune --force disk;
-    pr clear --force disk; storage list; status; problem list; history; reload; can-stop; support {dir}/support"""
+    backup restore --force job disk copy; backup set job keep_last=2; backup resume disk; pr show disk; pr history disk; pr export disk;
+    pr prune --force disk; pr clear --force disk; storage list; status; problem list; history; reload; can-stop; support {dir}/support"""
 # Each of these sequences gets its own.
 CLOSING = {
     "offline": "lun offline --force disk; lun online disk; lun online --force disk; lun recover disk",
@@ -33,7 +33,7 @@ CLOSING = {
 ELSEWHERE = {"backup add", "backup delete", "backup key", "backup serve", "snapshot receive", "snapshot base", "pr import",
              "storage replace", "storage protect", "storage relabel", "backup open", "backup close"}
 CAUSE = ("Input/output error|Read-only file system|No such device|No such file|does not exist|has 0 bytes|is smaller than|"
-         "last flush failed|there is no device|needs no adopting|is online, and only|cannot be read")
+         "last flush failed|there is no device|needs no adopting|is online, and only|cannot be read|is not being restored")
 
 
 class DeadDrive(RecoverTest):

@@ -454,6 +454,7 @@ class Faults(Injected, EarlyTest):
                 self.crash()
             if self.luns()["disk"]["state"] in ("failed", "unconfirmed_flush"):
                 self.text("lun", "recover", "disk")
+            soon(lambda: "Input/output error" not in (self.luns()["disk"]["why"] or ""))  # the daemon opens such a LUN again
             repeat = self.holdfast(*line)
             self.assertEqual(repeat.status, 0, repeat)
             with open(self.disk, "rb") as file:
