@@ -114,6 +114,7 @@ ELSEWHERE = re.compile(r".* (list|show|status|history|export|log|explain|base|sc
                        r"recover|"  # recover_faults.py
                        r"cluster (convert|import)|"  # shared_config.py
                        r"backup (run|restore|delete|serve|verify|key)|"  # backup_faults.py
+                       r"backup resume|"  # serve_early.py
                        r"pair .*|"  # pair_commands.py
                        r"init|"  # init_faults.py
                        r"cluster .*")  # cluster_faults.py
