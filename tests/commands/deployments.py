@@ -21,7 +21,7 @@ NO_STEP = {
     "works with and without a daemon": ["support"],  # support.py
     "replaces the daemon": ["upgrade"],  # daemon/upgrade.sh, mock/upgrade.sh
     "has another answer in each": ["can-stop"],  # redundancy.py
-    "only for a single server": ["storage replace", "backup open", "backup close"],  # replace.py, backup_open.py
+    "only for a single server": ["storage replace", "backup open", "backup close", "backup resume"],  # replace.py, serve_early.py
     "only for gateways": [f"cluster {word}" for word in "status move maintenance redefine forget convert export import".split()],
 }
 

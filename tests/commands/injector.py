@@ -3,6 +3,7 @@
 import itertools
 import mmap
 import os
+import re
 import struct
 import zlib
 
@@ -55,6 +56,10 @@ class Injector:
     def hit(self):
         """The function and the path of the Nth call; "" if there were fewer calls."""
         return self.shared[44:].split(b"\0")[0].decode()
+
+    def hit_saved_state(self):
+        """After such a fault, the daemon reports its state_dir as failed for up to a minute."""
+        return bool(re.match(r"(pwrite|pwritev2|fdatasync) .*/state/", self.hit()))
 
     def release(self):
         """Lets a call that is held go on."""

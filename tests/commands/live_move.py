@@ -847,12 +847,13 @@ class Faults(LiveTest):
                 injector.arm(MODES[mode], nth)
                 done = self.attempt(*arguments)
                 injector.disarm()
-                if (victim, mode) == ("daemon", "kill") or nth % 4 == 0:
+                restarts = (victim, mode) == ("daemon", "kill") or nth % 4 == 0 or injector.hit_saved_state()
+                if restarts:
                     self.daemon.kill()
                     self.start_daemon()
                 flush_failed = self.luns()["second"]["state"] in ("failed", "unconfirmed_flush")
                 if flush_failed:  # the fault was in a flush of the disk itself
-                    self.assertRegex(injector.hit() if mode != "kill" and nth % 4 else "fdatasync", "^fdatasync|^sync_file_range")
+                    self.assertRegex(injector.hit() if mode != "kill" and not restarts else "fdatasync", "^fdatasync|^sync_file_range")
                     self.text("lun", "recover", "second")
             self.assertTrue(flush_failed or not self.hosts_now[0].met_failure, injector.hit())
             self.assertTrue(self.stored("second").read_bytes() == self.expected, (injector.hit(), done.err))

@@ -450,7 +450,7 @@ class Faults(Injected, EarlyTest):
         self.injector.disarm()
         hit = self.injector.hit()
         with self.subTest(case=f"{victim} {mode} {nth}", call=hit, out=out):
-            if mode == "kill" or nth % 2:
+            if mode == "kill" or nth % 2 or self.injector.hit_saved_state():
                 self.crash()
             if self.luns()["disk"]["state"] in ("failed", "unconfirmed_flush"):
                 self.text("lun", "recover", "disk")

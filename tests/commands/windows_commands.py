@@ -104,6 +104,7 @@ ELSEWHERE = {
     "no daemon serves the disks yet": ("init", "recover", "import tgt", "import lio"),
     "it only reads or writes files": ("snapshot receive", "snapshot base", "backup key", "backup serve", "storage protect"),
     "it writes only outside the LUN's data, and does not change the LUN": ("storage relabel",),
+    "it only waits for a restore, or supplies its data (serve_early.py)": ("backup resume",),
     "it prints its own text": ("help", "complete"),
     "hosts see at most a stop and a start, as in restart()": ("pair status", "pair switch", "pair maintenance", "pair take-over",
                                                               "pair repair", "pair update", "pair grow"),
