@@ -96,7 +96,7 @@ const char *store_error_text(int err)
 		return "it has Holdfast's label, and the key data_offset does not match that "
 		       "(expected the value that the LUN was given, usually 16M)";
 	case -EPROTO:
-		return "it has the label or the trailer of a later version of Holdfast";
+		return "it has the trailer or the label of a later version of Holdfast";
 	case -EINPROGRESS:
 		return "it is still being restored, and lacks data";
 	case -ERANGE:

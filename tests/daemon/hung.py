@@ -51,7 +51,7 @@ class Session:
     def receive(self):
         bhs = self.exactly(48)
         n = int.from_bytes(bhs[5:8], "big")
-        self.exactly(n + -n % 4)
+        self.data = self.exactly(n + -n % 4)
         return bhs
 
     def send(self):
@@ -71,7 +71,8 @@ class Session:
             if bhs[0] == 0x21 or (bhs[0] == 0x25 and bhs[1] & 1):
                 left -= 1
                 if bhs[3]:
-                    bad.append(COMMANDS[struct.unpack_from(">I", bhs, 16)[0] - 1][0])
+                    name = COMMANDS[struct.unpack_from(">I", bhs, 16)[0] - 1][0]
+                    bad.append(f"{name} (status {bhs[3]:02x} {self.data.hex()})")
         return bad
 
 

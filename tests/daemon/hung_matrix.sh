@@ -183,7 +183,7 @@ cell() {
 	ok "$name: it hangs" [ -z "$(cat "$out.r-$name" "$out.w-$name" | grep -a label)" ]
 	thaw
 	for i in "${jobs[@]}"; do ok "$name: all that waited ends" wait "$i"; done
-	ok "$name: and ends well" grep -q "bad: none" "$out.$name"
+	ok "$name: and ends well" [ "$(tail -n 1 "$out.$name")" = "bad: none" ]
 }
 for i in "${!cells[@]}"; do cell "${cells[i]}" hung 128 "$i"; done
 # shellcheck disable=SC2046
