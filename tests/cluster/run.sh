@@ -18,7 +18,7 @@ all=(journey drbd pair pair-alone pair-convert third-vote two-servers stores sto
 	shared-lvm host-sessions restore-vm sanlock mtu network ocfs2 gateways-alua gateways-systemd
 	gateways-windows windows upgrade sbd multipath alua gfs2 powercut ocf-agent migrate-restart migrate mpathpersist moving moving-lio reloads
 	ocfs2-restart pr-powercut snapshot lvm fence_mpath restart fence_scsi basic sg_persist errors snapshot-lvm stale-device thin-pool thin-volume
-	backup-shares recover replace live-move not-ready outdated gateways-outdated aborted-journal
+	backup-shares recover second-site replace live-move not-ready outdated gateways-outdated aborted-journal
 	swapped-disks whole-drives initramfs mounts speed refused systemd host-script host-systemd libvirt qemu-img)
 
 HF_BUILD=$(realpath -m "${HF_BUILD:-$(dirname "$0")/../../build}")
