@@ -132,7 +132,10 @@ static bool count_call(const char *function, const char *path, bool reads)
 	/* The history is written in the background, also for earlier commands. */
 	if (path && strstr(path, "/events.") && control && !strstr(control->only, "events."))
 		return false;
-	/* So is the list of writers, which must not be held in place of a job. */
+	/* backup_link.py polls its files, so a sweep would never end. */
+	if (path && strstr(path, "/backup-link/"))
+		return false;
+	/* The list of writers must not be held in place of a job. */
 	if (path && strstr(path, ".writers") && control && control->mode == HOLD)
 		return false;
 	if (!control || control->mode == OFF || !is_selected(function, path ?: "") ||

@@ -19,7 +19,7 @@ class EarlyTest(BackupTest):
     FILLED = *range(0, 40), *range(70, 100), LAST  # blocks with data in their first page
 
     def preload(self):
-        self.link = self.dir / "link"
+        self.link = self.dir / "backup-link"
         self.link.mkdir()
         (self.link / "ssh").symlink_to(pathlib.Path("tests/commands/backup_link.py").resolve())
         (self.link / "program").write_text(str(PROGRAMS / "holdfast"))
