@@ -284,7 +284,8 @@ class History(TwoNetworks, CommandTest):
         self.need_mounts()
         self.stop()
         state = self.dir / "state"
-        kept = shutil.copytree(state, self.dir / "kept", ignore=shutil.ignore_patterns("events.*"))
+        # A start deletes the close note, and the journal could get that space.
+        kept = shutil.copytree(state, self.dir / "kept", ignore=shutil.ignore_patterns("events.*", "*.successor"))
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=16M,mode=700", "none", state], check=True)
         self.addCleanup(subprocess.run, ["umount", "--lazy", state], check=True)
         shutil.copytree(kept, state, dirs_exist_ok=True)

@@ -373,7 +373,7 @@ class Paths(TwoNetworks, CommandTest):
         done = self.holdfast("can-stop")
         self.assertEqual((done.status, done.out), (1, "no: a would lose LUN disk, which only this server has\n"))
         self.a.log_out()
-        self.assertEqual(self.json("can-stop"), {"can_stop": True, "reasons": []})
+        self.assertEqual(self.json("can-stop"), {"can_stop": True, "reasons": [], "moves": []})
 
     def test_can_stop_ignores_luns_that_the_host_cannot_use(self):
         self.text("lun", "add", "kvm", "other", "backend=memory", "size=1M")
