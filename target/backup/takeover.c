@@ -104,7 +104,7 @@ static void list_questions(const struct config *cfg)
 	}
 }
 
-void takeover_check(const struct config *cfg)
+void backup_check_takeover(const struct config *cfg)
 {
 	struct error ignored;
 	uint64_t job;

@@ -11,6 +11,6 @@
 #include "target/config/config.h"
 
 /* Once a second, on one thread, within a visit. Does not block. */
-void takeover_check(const struct config *cfg);
+void backup_check_takeover(const struct config *cfg);
 
 #endif
