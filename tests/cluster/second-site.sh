@@ -61,7 +61,7 @@ say "the first site fails, and standby takes over"
 guest_kill a
 on c 'systemctl kill --signal=KILL holdfast; systemctl stop holdfast'
 move_address c d
-on d "! $(guide second-site key) 2>/hf/refusal; grep ^restrict /hf/refusal >/hf/key"
+on d "$(guide second-site key) 2>/hf/refusal || grep ^restrict /hf/refusal >/hf/key"
 authorize
 confirm d "$(guide second-site takeover)"
 start_host second
