@@ -33,7 +33,7 @@ CLOSING = {
 ELSEWHERE = {"backup add", "backup delete", "backup key", "backup serve", "snapshot receive", "snapshot base", "pr import",
              "storage replace", "storage protect", "storage relabel", "backup open", "backup close"}
 CAUSE = ("Input/output error|Read-only file system|No such device|No such file|does not exist|has 0 bytes|is smaller than|"
-         "last flush failed|there is no device|needs no adopting|is online, and only|cannot be read|is not being restored")
+         "last flush failed|there is no device|needs no adopting|is online, and only|cannot be read")
 
 
 class DeadDrive(RecoverTest):
