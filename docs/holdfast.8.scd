@@ -529,7 +529,7 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 
 *backup resume* [*--accept-data-loss* [*--force*]] _LUN_ [_BACKUP_]
 	Waits until a disk that is served early has all its data. _BACKUP_ is another place that has the
-	same version. If blocks are damaged, the command lists the first 100 ranges, and fails.
+	same version. If blocks are damaged, the command lists the first 20 ranges, and fails.
 	*--accept-data-loss* fills them with zeroes; with *--force* also those of a backup that cannot be
 	read.
 
