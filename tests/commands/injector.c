@@ -75,7 +75,10 @@ static bool is_periodic(void)
 	return false;
 }
 
-/* A loop over thousands of numbered files counts as one call. */
+/*
+ * A loop over thousands of numbered files counts as one call. Further calls for the same file do
+ * count, because a random name can end with a digit, too.
+ */
 static bool is_next_file(const char *function, const char *path)
 {
 	static __thread const char *last_function;
@@ -85,7 +88,8 @@ static bool is_next_file(const char *function, const char *path)
 
 	while (stem && path[stem - 1] >= '0' && path[stem - 1] <= '9')
 		stem--;
-	next = function == last_function && path[stem] && !strncmp(path, last, stem);
+	next = function == last_function && path[stem] && !strncmp(path, last, stem) &&
+	       strcmp(path, last) != 0;
 	last_function = function;
 	(void)snprintf(last, sizeof(last), "%s", path);
 	return next;

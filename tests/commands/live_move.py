@@ -481,6 +481,8 @@ class Files(LiveTest):
     def test_the_new_drive_hangs(self):
         injector = self.inject_into_daemon()
         command = self.start_and_hold(self.moved)
+        [part], last = self.new.glob("second.img.part-*"), slice(self.SIZE // 4 + M, self.SIZE // 2)
+        soon(lambda: part.read_bytes()[last] == self.expected[last])  # so the next write is the host's, not one of a later piece
         injector.arm(HOLD, 1, "pwrite .part-")
         self.write("second", BLOCK, BLOCK, 9)
         self.expected[BLOCK:2 * BLOCK] = b"\x09" * BLOCK
