@@ -8,7 +8,7 @@
 #	check13			`make check` as an ordinary user of a fresh Debian 13, with only its own packages (root, downloads)
 #	ceph18			the RBD backend and gateways with the Ceph of Debian 13 (root, downloads once)
 #	unstable		the set-up of a pair and of gateways, from $HF_BUILD, with the Pacemaker and Ceph of Debian unstable (root, downloads)
-#	arm64			the unit and wire tests of `make check` but page_pool, cross-compiled, under qemu-user (root, downloads once)
+#	arm64			the unit and wire tests of `make check`, cross-compiled, under qemu-user (root, downloads once)
 #	gcc-O0, clang		compile the programs and the tests
 #	oldest			builds and serves with the oldest version of each library (root, micromamba, downloads once)
 #	python39		the tools of a pair with the Python of RHEL 9, from $HF_BUILD (root, micromamba, downloads once)
@@ -146,8 +146,7 @@ arm64() {
 	local root=$tmp/root cc="$CLANG --target=aarch64-linux-gnu" libraries jobs programs cpu
 	need_root
 	libraries=$(packages 'build|test' | tr ' ' '\n' | sed -n 's/-dev$/&:arm64/p' | paste -sd,)
-	# qemu-user ignores the advice with which unit/page_pool has the kernel take pages.
-	jobs=$(tests/check.py --shard quick --list unit wire | awk '$2 != "unit/page_pool" { print $2 }' | xargs)
+	jobs=$(tests/check.py --shard quick --list unit wire | awk '{ print $2 }' | xargs)
 	# shellcheck disable=SC2086 # one word for each job
 	read -ra programs <<< "$(echo build/holdfast{,d,-api,-doctor,-tcmu}) $(tests/check.py --programs $jobs)"
 	must "a root with a cross compiler" root_make "$root" bookworm --architectures="$(dpkg --print-architecture),arm64" \
