@@ -82,11 +82,7 @@ int restore_source_parse(const char *text, struct restore_source *s)
 
 static const char *record_path(const char *state_dir, const uint8_t uuid[16], char path[PATH_MAX])
 {
-	char name[STATE_NAME_MAX];
-
-	state_name(name, uuid, SNAPSHOT_RESTORING);
-	(void)snprintf(path, PATH_MAX, "%s/%s", state_dir, name);
-	return path;
+	return state_path(state_dir, uuid, SNAPSHOT_RESTORING, path);
 }
 
 int restore_source_load(const char *state_dir, const uint8_t uuid[16], struct restore_source *s)

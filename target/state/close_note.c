@@ -25,16 +25,6 @@ enum {
 	NS_PER_S = 1000000000,
 };
 
-static const char *path_of(const char *dir, const uint8_t uuid[16], const char *kind,
-			   char path[PATH_MAX])
-{
-	char name[STATE_NAME_MAX];
-
-	state_name(name, uuid, kind);
-	(void)snprintf(path, PATH_MAX, "%s/%s", dir, name);
-	return path;
-}
-
 /* ---- files ----------------------------------------------------------------------------------- */
 
 static size_t file_text(const struct stat *st, char text[TEXT_MAX])
@@ -82,7 +72,7 @@ int file_note_write(const struct noted_file *f, const struct stat *st)
 
 	if (err)
 		return err;
-	fd = open(path_of(f->state_dir, f->uuid, "successor", path),
+	fd = open(state_path(f->state_dir, f->uuid, "successor", path),
 		  O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return errno == EEXIST ? 0 : -errno;
@@ -111,7 +101,7 @@ static bool sets_mtime_late(const struct statfs *fs)
 int file_note_compare(const struct noted_file *f, enum store_match *match)
 {
 	char path[PATH_MAX], text[TEXT_MAX] = "";
-	const ssize_t len = state_read(path_of(f->state_dir, f->uuid, "successor", path), text,
+	const ssize_t len = state_read(state_path(f->state_dir, f->uuid, "successor", path), text,
 				       sizeof(text) - 1);
 	struct stat noted, now;
 	bool has_grown, was_shrunk;
@@ -164,7 +154,7 @@ static bool image_parse(const char *text, struct image_note *n)
 int image_note_load(const char *dir, const uint8_t uuid[16], struct image_note *n)
 {
 	char path[PATH_MAX], *text;
-	const int err = state_load_text(path_of(dir, uuid, "image", path), TEXT_MAX, &text);
+	const int err = state_load_text(state_path(dir, uuid, "image", path), TEXT_MAX, &text);
 
 	*n = (struct image_note){ 0 };
 	if (!err && !image_parse(text, n))
@@ -182,7 +172,7 @@ int image_note_store(const char *dir, const uint8_t uuid[16], const struct image
 		len += (size_t)snprintf(text + len, sizeof(text) - len, "%016" PRIx64 "\n",
 					n->names[i]);
 	len += (size_t)snprintf(text + len, sizeof(text) - len, IMAGE_END);
-	return state_store_text(path_of(dir, uuid, "image", path), text, len);
+	return state_store_text(state_path(dir, uuid, "image", path), text, len);
 }
 
 void image_note_name(struct image_note *n, uint64_t name)

@@ -43,27 +43,20 @@ bool move_note_parse(const char *text, struct move_note *n)
 	return false;
 }
 
-static const char *path_of(const char *state_dir, const uint8_t uuid[16], char path[PATH_MAX])
-{
-	char name[STATE_NAME_MAX];
-
-	state_name(name, uuid, "successor");
-	(void)snprintf(path, PATH_MAX, "%s/%s", state_dir, name);
-	return path;
-}
-
 int move_note_store(const char *state_dir, const uint8_t uuid[16], const struct move_note *n)
 {
 	char path[PATH_MAX], text[MOVE_NOTE_MAX];
 
 	move_note_text(n, text);
-	return state_replace_durably(path_of(state_dir, uuid, path), text, strlen(text));
+	return state_replace_durably(state_path(state_dir, uuid, "successor", path), text,
+				     strlen(text));
 }
 
 int move_note_take(const char *state_dir, const uint8_t uuid[16], struct move_note *n)
 {
 	char path[PATH_MAX], text[MOVE_NOTE_MAX];
-	const ssize_t len = state_read(path_of(state_dir, uuid, path), text, sizeof(text) - 1);
+	const ssize_t len =
+		state_read(state_path(state_dir, uuid, "successor", path), text, sizeof(text) - 1);
 
 	*n->path = '\0';
 	if (len < 0)

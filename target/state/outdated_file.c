@@ -28,12 +28,9 @@ enum {
 static const char *path_of(const struct outdated_place *p, const char *kind, char path[PATH_MAX])
 {
 	uint8_t image_key[16] = { 0 };
-	char name[STATE_NAME_MAX];
 
 	put_be64(image_key, p->image);
-	state_name(name, p->image ? image_key : p->uuid, kind);
-	(void)snprintf(path, PATH_MAX, "%s/%s", p->dir, name);
-	return path;
+	return state_path(p->dir, p->image ? image_key : p->uuid, kind, path);
 }
 
 static const char *list_path(const struct outdated_place *p, char path[PATH_MAX])

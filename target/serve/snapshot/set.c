@@ -196,16 +196,14 @@ static bool reclaimed_path(const struct snapshot_set *s, char out[PATH_MAX])
 /* The disk of an offline LUN may hang, so only its record is looked up. */
 static int find_restore(struct snapshot_set *s, struct error *e)
 {
-	char name[STATE_NAME_MAX], path[PATH_MAX];
+	char path[PATH_MAX];
 	int err;
 
 	if (s->l->online && s->lu && backend_is_incomplete(s->lu->be)) {
 		s->restore = SNAPSHOT_RESTORE_INCOMPLETE;
 		return 0;
 	}
-	state_name(name, s->uuid, SNAPSHOT_RESTORING);
-	(void)snprintf(path, sizeof(path), "%s/%s", s->state_dir, name);
-	err = state_lookup(path);
+	err = state_lookup(state_path(s->state_dir, s->uuid, SNAPSHOT_RESTORING, path));
 	if (!err)
 		s->restore = s->l->online ? SNAPSHOT_RESTORE_PINNED : SNAPSHOT_RESTORE_INCOMPLETE;
 	return err && err != -ENOENT && !s->l->online ? error_set_io(e, err, "find", path) : 0;
