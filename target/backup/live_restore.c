@@ -400,7 +400,7 @@ static int not_incomplete(const struct snapshot_set *s, struct error *e)
 	return error_set(e, -ENOENT, "refused", NULL, "LUN %s is not being restored", s->l->name);
 }
 
-static int examine_offline(struct snapshot_set *s, struct error *e)
+int live_restore_examine(const struct snapshot_set *s, struct error *e)
 {
 	struct store store;
 	const int err =
@@ -410,19 +410,19 @@ static int examine_offline(struct snapshot_set *s, struct error *e)
 		return error_set(e, err, "failed", NULL, "cannot open %s: %s", s->l->path,
 				 store_error_text(err));
 	close(store.fd);
-	if (store.incomplete)
-		s->restore = SNAPSHOT_RESTORE_INCOMPLETE;
-	return 0;
+	return store.incomplete;
 }
 
 int live_restore_resume(struct snapshot_set *s, struct error *e)
 {
 	const bool is_unknown = !s->l->online && s->l->path && !snapshot_set_is_incomplete(s);
-	const int err = is_unknown ? examine_offline(s, e) : 0;
+	const int found = is_unknown ? live_restore_examine(s, e) : 0;
 	struct live_restore *r;
 
-	if (err)
-		return err;
+	if (found < 0)
+		return found;
+	if (found)
+		s->restore = SNAPSHOT_RESTORE_INCOMPLETE;
 	pthread_mutex_lock(&live_restores_lock);
 	r = restore_of(s);
 	if (r) {

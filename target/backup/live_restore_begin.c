@@ -6,7 +6,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "target/backup/live_restore.h"
+#include "target/backup/live_restore_parts.h"
 #include "target/backup/repository/pin.h"
 #include "target/backup/request.h"
 #include "target/runtime/base/hex.h"
@@ -41,14 +41,9 @@ static int remove_incomplete(struct snapshot_job *j, struct error *e)
 /* Returns 1, 0 or -errno. */
 static int is_incomplete_file(const struct snapshot_set *s, struct error *e)
 {
-	struct store store;
-	const int err =
-		store_open(&store, config_place(s->l), O_RDONLY | O_NONBLOCK, STORE_UNCHECKED);
+	const int found = live_restore_examine(s, e);
 
-	if (err)
-		return err == -ENOENT ? 0 : error_set_io(e, err, "open", s->l->path);
-	close(store.fd);
-	return store.incomplete;
+	return found == -ENOENT ? 0 : found;
 }
 
 /* A file that lacks data can neither be compared with the version nor be kept as a snapshot. */

@@ -34,6 +34,9 @@ struct live_restore {
 
 extern pthread_mutex_t live_restores_lock;
 
+/* Opens the LUN's file. Returns 1 if it is incomplete, 0, or -errno. Blocks. */
+[[nodiscard]] int live_restore_examine(const struct snapshot_set *s, struct error *e);
+
 static inline bool live_restore_is_cancelled(const struct live_restore *r)
 {
 	return r->set->restore_cancel;
