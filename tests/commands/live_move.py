@@ -529,6 +529,8 @@ class Files(LiveTest):
         self.text("lun", "set", "second", f"filters=fault:op=read,off={M},len=512")
         self.assertRegex(self.start(self.moved)["error"]["message"], "cannot read the old storage.*offline")
         self.assertEqual((self.states(), list(self.new.glob("second*"))), (["ready"] * 3, []))
+        plans = [self.attempt("--dry-run", self.moved, *option).out for option in ([], ["--hosts-restarted"])]
+        self.assertEqual(["is copied offline" in plan for plan in plans], [False, True])
 
     def test_the_switch_waits_for_a_snapshot(self):
         gate = self.state_dir / "gate"
@@ -580,6 +582,21 @@ class Devices(LiveTest):
         self.assert_restored([2, 2, 2])
         self.text("backup", "run", "job")
         self.assertNotIn("chain_broken", self.daemon.text())
+
+    def test_the_copy_resumes_after_a_stop(self):
+        larger = pathlib.Path(self.drives.paths[1])
+        larger.write_bytes(b"\7" * 6 * M)
+        self.moved = f"second={larger}"
+        with self.writing():
+            command = self.start_and_hold(self.moved, "second=overwrite")
+            command.kill()
+            self.finish(command, -signal.SIGKILL)
+        self.stop()
+        self.start_daemon()
+        with self.writing():
+            soon(lambda: [job["done"] for job in self.jobs()] == [self.SIZE])
+            self.assertEqual(self.attempt(self.moved, "second=overwrite").status, 0)
+        self.assertTrue(self.stored("second").read_bytes() == self.expected.ljust(6 * M, b"\0"))
 
     def test_a_freed_device_takes_another_disk(self):
         """Online, and then offline."""

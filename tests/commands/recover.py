@@ -53,6 +53,12 @@ class Survivors(RecoverTest):
         soon(lambda: [bool(json.loads(path.read_text())["recovered"]) for path in self.copies(self.data)] == [True])
         self.assertIn("set up already", self.attempt(self.data).err)
 
+    def test_the_daemon_can_enter_a_private_configuration_directory(self):
+        self.lose()
+        self.config.parent.mkdir(0o700, parents=True)
+        self.recover(self.data, RESTARTED)
+        self.assertEqual((self.config.parent.stat().st_mode & 0o777, self.values()), (0o750, [2, 2, 2]))
+
     def test_a_backup_replaces_only_the_lost_disk(self):
         self.lose("data/second.img", "data/disk.img.snapshots")
         self.assertEqual(self.recover(self.to, RESTARTED), "surviving restored surviving")

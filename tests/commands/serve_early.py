@@ -208,6 +208,17 @@ class Pin(PinTest):
         self.text("backup", "delete", "--force", "job", f"disk@{self.newest}")
         self.assertEqual(list(self.repository.glob("disk/*.qcow2")), [])
 
+    def test_the_pin_has_become_another_version(self):
+        self.begin_in_the_middle()
+        [pin], other = self.repository.glob("disk/*.pin"), self.repository / f"disk/{max(self.saved)}.json"
+        (self.repository / f"disk/{self.newest}.json").unlink()
+        shutil.copyfile(other, pin)
+        shutil.copyfile(other.with_suffix(".qcow2"), pin.with_suffix(".qcow2"))
+        self.set_link()
+        self.start_daemon()
+        soon(lambda: not self.restore() or self.restore()["error"])
+        self.assertIn("the version has other data now", str(self.restore()))
+
     def test_a_destination_that_takes_no_pin(self):
         self.lose_disk()
         run("mount", "-o", "bind,ro", self.repository, self.repository)
