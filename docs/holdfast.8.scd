@@ -1464,7 +1464,7 @@ With *--json=lines*, each object is one line, and these can come before or after
 continues if the reader closes the pipe.
 
 *HOLDFAST_HINTS=0* in the environment is for a front end without a command line. Messages in the JSON
-then omit clauses that suggest a command or an option, and *full_advice* has the whole *advice*.
+then omit the parentheses or sentences that suggest a command or an option, and *full_advice* has the whole *advice*.
 Warnings in a *note* move to *warnings*.
 
 If standard input is a terminal, commands ask for secrets and confirmations on standard error;

@@ -318,11 +318,11 @@ static int rollback_check(struct image *m, uint64_t *size)
 				    "cannot read %s in the metadata of the image %s: %s",
 				    ROLLBACK_KEY, m->label, strerror(-r));
 	if (r && !m->to_write)
-		return backend_fail(m->be, -ERESTART,
-				    "its rollback to snapshot %s has not ended: take the LUN "
-				    "offline%s, and repeat that with 'holdfast snapshot rollback' "
-				    "or 'holdfast backup restore'",
-				    intent.snapshot, m->gateways ? " on all gateways" : "");
+		return backend_fail(
+			m->be, -ERESTART,
+			"its rollback to snapshot %s has not ended: take the LUN offline%s, and "
+			"repeat that ('holdfast snapshot rollback' or 'holdfast backup restore')",
+			intent.snapshot, m->gateways ? " on all gateways" : "");
 	if (r)
 		*size = intent.size;
 	return 0;

@@ -181,7 +181,7 @@ int live_move_find(struct lu *lu, const char *path, uint64_t *job, struct error 
 	int err = m ? 0 : not_moving(lu, e);
 
 	if (m && strcmp(mirror_path(m), path) != 0)
-		err = error_set(e, -EBUSY, "refused", "stop that with 'holdfast job cancel'",
+		err = error_set(e, -EBUSY, "refused", "stop that ('holdfast job cancel')",
 				"LUN %s is being moved to %s", lu->id.name, mirror_path(m));
 	*job = m && mirror_job(m) != JOB_STARTING ? mirror_job(m) : 0;
 	mirror_put(m);

@@ -55,7 +55,7 @@ static int check_abandoning(const struct snapshot_job *j, struct error *e)
 	if (s->l->cloning || (j->rq.overwrite && j->rq.no_snapshot))
 		return 0;
 	return error_set(e, -EINPROGRESS, "refused",
-			 "wait until it has all its data, or discard it with --force --no-snapshot",
+			 "wait until it has all its data, or discard it (--force --no-snapshot)",
 			 "LUN %s is still being restored, so no snapshot can keep what hosts have "
 			 "written to it",
 			 s->l->name);
@@ -71,9 +71,9 @@ static int pin_version(struct beginning *b, struct error *e)
 
 	if (t->salvage || t->rehearsal || !s->l->path || s->l->readonly ||
 	    s->l->type == LUN_WITNESS || t->cfg->failover || t->cfg->cluster.name)
-		return error_set(e, -EINVAL, "refused", "leave out --serve-early",
+		return error_set(e, -EINVAL, "refused", "do not serve it early (--serve-early)",
 				 "only the writable data file of a single server can be served "
-				 "early, and not with --salvage or --rehearsal");
+				 "early, and not in a salvage or a rehearsal");
 	hex_put(source->disk, s->uuid, sizeof(s->uuid));
 	(void)snprintf(source->to, sizeof(source->to), "%s", t->to);
 	(void)snprintf(source->directory, sizeof(source->directory), "%s", t->directory);
@@ -86,8 +86,8 @@ static int pin_version(struct beginning *b, struct error *e)
 	b->reader->deferred = b->trailer;
 	err = j->rq.dry_run ? 0 : restore_source_pin(source, s->state_dir, &j->cancel, e);
 	if (err)
-		e->hint = "leave out --serve-early, which needs Holdfast 0.10.0 or later at the "
-			  "destination, and the daemon's right to write there";
+		e->hint = "do not serve it early (--serve-early), which needs Holdfast 0.10.0 or "
+			  "later at the destination, and the daemon's right to write there";
 	return err;
 }
 

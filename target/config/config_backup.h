@@ -59,8 +59,9 @@ enum {
 	BACKUP_HELD_MAX = 3,	   /* last versions of earlier disks or contents under one name */
 	BACKUP_WHY_MAX = 256,
 };
-#define BACKUP_TOO_FREQUENT_ADVICE \
-	"lengthen the job's interval, or lower --min-age in authorized_keys at the destination"
+#define BACKUP_TOO_FREQUENT_ADVICE                                                                 \
+	"lengthen the job's interval, or lower the minimum age (--min-age) in authorized_keys at " \
+	"the destination"
 /* Whether a LUN gets too many versions if each has to stay so long. Then `why` has a sentence. */
 bool config_backup_too_frequent(const struct config_backup *b, uint64_t min_age_s,
 				char why[BACKUP_WHY_MAX]);

@@ -227,7 +227,7 @@ class Adding(LabelTest):
         line = ["init", "--platform=kvm", "--network=127.0.0.0/8", "--host=h=iqn.2026-11.com.example:h", "--user=root", "--port=1",
                 f"--config={new}/holdfast.yaml", f"--state-dir={new}/state", f"--data-dir={new}/data", f"--socket={new}/control",
                 f"--disk=empty={self.first}", f"--disk=old={self.other}", f"--disk=kept={self.small}", "--keep-data=kept"]
-        self.assertIn("add --erase old to", self.bare(*line).err)
+        self.assertIn("destroy that data (--erase old)", self.bare(*line).err)
         self.assertIn("both erased and kept", self.bare(*line, "--erase=kept").err)
         self.assertIn("the name of a disk", self.bare(*line, "--erase=none").err)
         planned = self.bare(*line, "--erase=old", "--dry-run").out

@@ -438,7 +438,7 @@ class Plans(RecoverTest):
     def test_only_a_shown_plan_applies(self):
         self.lose()
         before, old_id = self.files(), self.plan(self.data)["id"]
-        self.assertIn(f"add --plan {old_id}", self.attempt(self.data).err)
+        self.assertIn(f"(--plan {old_id})", self.attempt(self.data).err)
         self.assertEqual(self.files(), before)
         self.forge(lambda copy: copy.update(text=copy["text"].replace(SECRETS["a"], "secret-of-a-thief")))
         self.assertIn("not the one", self.attempt(self.data, "--plan", old_id).err)

@@ -106,7 +106,7 @@ class Served(EarlyTest):
         self.assertIn("still being restored", self.answer(cmd="lun mirror", lun="disk", path="/dev/null")["error"])
         self.text("lun", "offline", "--force", "disk")
         self.fails("still being restored", "snapshot", "rollback", "--force", "disk@old")
-        self.fails("discard it with --force --no-snapshot", "backup", "restore", "--force", "job", "disk")
+        self.fails("discard it .--force --no-snapshot", "backup", "restore", "--force", "job", "disk")
         shutil.copyfile(self.disk, self.dir / "view.img")
         self.fails("still being restored", "lun", "add", "kvm", "view", f"path={self.dir}/view.img", "readonly=on")
         self.assert_completes()
@@ -224,7 +224,7 @@ class Pin(PinTest):
         run("mount", "-o", "bind,ro", self.repository, self.repository)
         self.addCleanup(run, "umount", "-l", self.repository)
         line = self.replace_line("--hosts-restarted")
-        self.fails("cannot pin version.*Read-only file system.*leave out --serve-early", *line)
+        self.fails("cannot pin version.*Read-only file system.*do not serve it early", *line)
         self.assertFalse(self.disk.exists())
         self.text(*(word for word in line if word != "--serve-early"))
         self.assert_data(self.disk, self.pages)
@@ -254,7 +254,7 @@ class PreviousRelease(PinTest):
     def test_it_is_refused_as_a_destination(self):
         self.lose_disk()
         (self.link / "program").write_text(str(previous_release(self) / "holdfast"))
-        self.fails("leave out --serve-early, which needs Holdfast 0.10.0", *self.replace_line())
+        self.fails("--serve-early., which needs Holdfast 0.10.0", *self.replace_line())
 
     def test_it_serves_no_holes(self):
         self.begin().kill()

@@ -83,7 +83,7 @@ deleting() {
 	step "and a clone" does snapshot clone a@s b --force
 	step "and another" does snapshot clone a@s c --force
 	hf lun delete a < /dev/null
-	step "without a terminal it needs --force" says 2 "confirm it with --force"
+	step "without a terminal it needs --force" says 2 "confirm it (--force)"
 	types b lun delete a
 	step "another name is no confirmation" says 1 "nothing was deleted"
 	hf lun delete a --dry-run

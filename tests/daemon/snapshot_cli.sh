@@ -303,7 +303,7 @@ ok "a host changes the LUN" eval '! cmp -s "$D/data/csv.img" "$D/first"'
 hosts_stop
 cp "$D/data/csv.img" "$D/second"
 hf snapshot rollback csv@one
-ok "rollback needs --force" refused 2 "confirm it with --force"
+ok "rollback needs --force" refused 2 "confirm it (--force)"
 hf snapshot rollback csv@one --force
 ok "and an offline LUN" refused 1 "offline"
 hf lun offline csv

@@ -395,8 +395,8 @@ static void test_lun_gone(void)
 		  "@/c.yaml:5: targets[0].luns[0].path: no host would be served: "
 		  "@/lu-" UUID_OF_A_PLAIN ".state: the last acknowledged reservations cannot be "
 		  "read (checksum): bring back a "
-		  "copy of the file, or move it away to start without reservations, and then use "
-		  "'holdfast lun adopt'\n");
+		  "copy of the file, or move it away to start without reservations, and then adopt "
+		  "the LUN ('holdfast lun adopt')\n");
 	snprintf(path, sizeof(path), "%s/%s", dir, known);
 	unlink(path);
 	load_text(text, 0644, NULL);

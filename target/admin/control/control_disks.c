@@ -251,8 +251,8 @@ static json_t *check_idle(const struct lu *lu, bool may_be_reserved, bool *reser
 			lu->id.name, strerror(-err));
 	else if (*reserved && !may_be_reserved)
 		error = control_error("refused",
-				      "release it on the host, or see 'holdfast pr show' and "
-				      "'holdfast pr clear'",
+				      "release it on the host (or see 'holdfast pr show' and "
+				      "'holdfast pr clear')",
 				      "LUN %s is not deleted: a host has a reservation on it",
 				      lu->id.name);
 	else if (q->busy)

@@ -352,13 +352,13 @@ static const char *claim_left_behind(const struct pr_state *pr, bool holds)
 {
 	if (!holds)
 		return "its path loses the LUN. Once that is logged out, you can remove the stale "
-		       "registration with 'holdfast pr prune'";
+		       "registration ('holdfast pr prune')";
 	if (pr_type_registrants(pr->type))
 		return "its path loses the LUN. Registered hosts can still write, and others "
-		       "cannot. Clear the reservation with 'holdfast pr clear' only if the whole "
+		       "cannot. Clear the reservation ('holdfast pr clear') only if the whole "
 		       "cluster is gone";
 	return "its path loses the LUN, so nobody can write until a host preempts the reservation. "
-	       "If no cluster does, clear it with 'holdfast pr clear'";
+	       "If no cluster does, clear it ('holdfast pr clear')";
 }
 
 /* A registration or reservation of nexus n on LUN `at`, which goes on in LUN `heir` or NONE. */

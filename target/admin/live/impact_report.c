@@ -38,8 +38,8 @@ static const struct {
 	[IMPACT_PREVIOUS_SECRET] = { "previous_secret",
 				     "no longer accepts the previous CHAP secret of",
 				     "its sessions still use it, and could not reconnect (first "
-				     "give the host its new secret with 'holdfast host script', "
-				     "and restart it)" },
+				     "give the host its new secret ('holdfast host script'), and "
+				     "restart it)" },
 	[IMPACT_WITHHELD] = { "withheld", "withholds new LUNs and write access from",
 			      "the sessions have not proved the present CHAP credentials "
 			      "('holdfast "

@@ -38,7 +38,7 @@ int snapshot_not_found(const struct snapshot_set *s, const char *name, struct er
 int snapshot_store_exists(const char *store, struct error *e)
 {
 	return error_set(e, -EEXIST, "needs_force",
-			 "overwrite it with --force, or restore to a new LUN",
+			 "overwrite it (--force), or restore to a new LUN",
 			 "%s exists, and the restore would replace its data", store);
 }
 
@@ -217,7 +217,7 @@ bool snapshot_set_is_incomplete(const struct snapshot_set *s)
 int snapshot_incomplete(const struct snapshot_set *s, struct error *e)
 {
 	return error_set(e, -EINPROGRESS, "refused",
-			 "wait until it has all its data: 'holdfast job list' shows the progress",
+			 "wait until it has all its data ('holdfast job list' shows the progress)",
 			 "LUN %s is still being restored", s->l->name);
 }
 

@@ -67,9 +67,9 @@ static void check_mark(struct recover *r, const json_t *lun, const struct config
 	else if (!blank && m.version && !replace_is_outdated(r->old, &m))
 		recover_doubt(
 			r,
-			"%s is the device from which %s was served, so it may have newer data "
-			"than the backup. If it works, make it the LUN's path instead" USAGE
-			", with 'holdfast lun set'. --force accepts the loss of that data",
+			"%s is the device from which %s was served, so it may have newer data than "
+			"the backup. If it works, make it the LUN's path instead" USAGE
+			" ('holdfast lun set'). --force accepts the loss of that data",
 			path, l->name);
 }
 
@@ -185,7 +185,7 @@ static void check_reservations(struct recover *r, json_t *lun)
 	json_put_bool(lun, "keeps_reservations", false);
 	recover_doubt(r,
 		      "the reservations of %s cannot be read, so a fenced host could write to it "
-		      "again" USAGE ". Shut such hosts down, and add --force",
+		      "again" USAGE ". Shut such hosts down, and confirm that (--force)",
 		      json_get_text(lun, "name"));
 }
 
@@ -348,7 +348,7 @@ static void note_overlay(struct recover *r, const struct config_lun *l)
 	if (is_mapped || data_dir_leaves)
 		recover_note(r,
 			     "the opened backup %s keeps its writes in %s. Close it before you "
-			     "remove that drive" USAGE ", with 'holdfast backup close %s'",
+			     "remove that drive" USAGE " ('holdfast backup close %s')",
 			     l->name, l->overlay, l->name);
 	json_decref(mapped);
 }

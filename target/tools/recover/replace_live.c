@@ -144,8 +144,8 @@ static const char *reason_to_wait(const struct txn_options *o, const char *lun, 
 	bool reserved;
 
 	if (has_job(o, lun, false, e))
-		return "the copy is complete. Waiting for the disk's other jobs: see 'holdfast job "
-		       "list'";
+		return "the copy is complete. Waiting for the disk's other jobs (see 'holdfast job "
+		       "list')";
 	if (e->kind)
 		return NULL;
 	txn_init(&t, o);

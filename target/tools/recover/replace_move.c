@@ -255,7 +255,7 @@ static bool move_open(struct move *m, struct txn_error *e)
 	if (err == -ENODATA || (!err && sum != d->checksum))
 		return txn_fail_advice(
 			e, TXN_CONFLICT,
-			"cancel the move with 'holdfast lun online', and start it again",
+			"cancel the move ('holdfast lun online'), and start it again",
 			"%s was overwritten while the move was interrupted", m->path);
 	return !err || txn_fail_advice(e, TXN_FILE, advice_for(d), "cannot open %s: %s", m->path,
 				       store_error_text(err));
@@ -631,8 +631,8 @@ static bool ask_for_consent(const struct replacement *p, const struct replace_di
 		 d->unreadable.n == 1 ? "" : "s");
 	return txn_advise(
 		e,
-		"repeat this command to read %s again, and add --accept-data-loss to fill "
-		"%s with %s",
+		"repeat this command to read %s again, and accept the loss (--accept-data-loss) to "
+		"fill %s with %s",
 		d->unreadable.n == 1 ? "it" : "them", d->unreadable.n == 1 ? "it" : "them",
 		d->has_backup || json_array_size(d->snapshots) > !d->readable ? "older data"
 									      : "zeroes");

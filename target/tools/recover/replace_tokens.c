@@ -105,7 +105,7 @@ static void plan_token(struct recover *r, const json_t *token)
 		if (foreign)
 			recover_doubt(r,
 				      "the client of token %s would also get %s, which is in %s. "
-				      "Choose another directory" USAGE ", or add --force",
+				      "Choose another directory" USAGE " (or add --force)",
 				      name, foreign, text);
 	}
 	if (count > 1 + API_OTHER_DIRECTORIES_MAX)

@@ -138,7 +138,7 @@ static void list_portal(struct recover *r, unsigned i)
 			recover_doubt(
 				r,
 				"%s would admit hosts from %s, but none from its own network" USAGE
-				": map that with OLD=NEW, or add --force",
+				": map that with OLD=NEW (or add --force)",
 				p->host, first),
 			first, "");
 	}

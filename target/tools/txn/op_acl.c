@@ -194,7 +194,7 @@ static bool allow(struct txn *t, const yaml_node_t *target, struct who *w)
 			 unlisted(w->before, w), w->target_name);
 		return txn_advise(
 			&t->error,
-			"If only %s should, confirm it with --force: the others lose their disks",
+			"If only %s should, confirm it (--force): the others lose their disks",
 			w->name);
 	}
 	found = find_initiator(w, is_missing) ? NULL : find_initiator(w, is_admitted);
@@ -211,7 +211,7 @@ static bool allow(struct txn *t, const yaml_node_t *target, struct who *w)
 	if (found && !t->options.force && !is_open(w->before, w))
 		return txn_fail_advice(
 			&t->error, TXN_NEEDS_FORCE,
-			"allow that host by its name, or confirm this with --force",
+			"allow that host by its name, or confirm this (--force)",
 			"%s would log in without the CHAP secret of its entry in the section hosts",
 			found);
 	if (found)
@@ -250,10 +250,11 @@ static bool advise_deny(struct txn *t, const struct who *w, const char *pattern,
 	name_sample(pattern, name);
 	h = config_host_of(w->before, name);
 	if (h && h->group && by && !strcmp(h->group, by))
-		return txn_advise(&t->error,
-				  "take it out of the group, and so off all its targets, with "
-				  "'holdfast host set %s group=', or use 'holdfast host remove %s'",
-				  h->name, h->name);
+		return txn_advise(
+			&t->error,
+			"take it out of the group, and so off all its targets ('holdfast host set "
+			"%s group='), or remove the host ('holdfast host remove %s')",
+			h->name, h->name);
 	return txn_advise(&t->error, "allow those by their names, then deny \"%s\"", by);
 }
 
@@ -262,11 +263,10 @@ static bool deny(struct txn *t, const yaml_node_t *target, struct who *w)
 	const char *still, *by;
 
 	if (is_open(w->before, w))
-		return txn_fail_advice(&t->error, TXN_REFUSED,
-				       "name those that may with 'holdfast initiator allow', then "
-				       "the others may not",
-				       "%s may log in to %s", unlisted(w->before, w),
-				       w->target_name);
+		return txn_fail_advice(
+			&t->error, TXN_REFUSED,
+			"name those that may ('holdfast initiator allow'), then the others may not",
+			"%s may log in to %s", unlisted(w->before, w), w->target_name);
 	if (position(w) < 0 && !w->is_host &&
 	    !txn_check_initiator(t, w->name, "the section hosts has no such host or group either"))
 		return false;

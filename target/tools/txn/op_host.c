@@ -84,7 +84,7 @@ static void check_login(struct txn *t, const struct host_change *c, unsigned at,
 			      : config_needs_chap(was.auth)))
 		confirm(t, pattern, target, "without CHAP",
 			"give it a secret ('holdfast host add --generate' or 'holdfast secret "
-			"set'), or add --force");
+			"set') (or add --force)");
 }
 
 /* Checks the initiators of h, except those that `done` has, too. Either may be NULL. */
@@ -116,8 +116,7 @@ bool txn_check_first_secret(struct txn *t, const struct config *before, const st
 		if (lacking && target->nluns && !t->options.force && !t->options.dry_run)
 			return txn_fail_advice(
 				&t->error, TXN_NEEDS_FORCE,
-				"name its hosts with 'holdfast initiator allow', or "
-				"add --force",
+				"name its hosts ('holdfast initiator allow') (or add --force)",
 				"%s names no hosts, so it would admit only those with "
 				"a secret; %s has none",
 				target->name, lacking->name);
@@ -132,11 +131,10 @@ void txn_note_unnamed(struct txn *t, const struct config *cfg, const struct logi
 	for (unsigned i = 0; i < cfg->ntargets; i++)
 		if (access_grant(cfg->targets[i].hosts, cfg->targets[i].nhosts, h))
 			return;
-	txn_note_add(
-		t,
-		"no target names %s: use 'holdfast initiator allow TARGET %s' for all LUNs, or "
-		"'holdfast lun map LUN %s' for one",
-		h->name, h->name, h->name);
+	txn_note_add(t,
+		     "no target names %s: give it all LUNs of one ('holdfast initiator allow "
+		     "TARGET %s'), or a single LUN ('holdfast lun map LUN %s')",
+		     h->name, h->name, h->name);
 }
 
 bool txn_may_have_portal_in(const struct config *cfg, const struct login_network *network)
@@ -253,7 +251,7 @@ static bool drop_entries(struct txn *t, const struct config *cfg, const char *na
 			continue;
 		if (last && config_is_temporary(&cfg->targets[i]))
 			return txn_fail_advice(&t->error, TXN_REFUSED,
-					       "close it first with 'holdfast backup close'",
+					       "close it first ('holdfast backup close')",
 					       "%s still has the temporary LUN %s", name,
 					       cfg->targets[i].luns->name);
 		if (last && !cfg->targets[i].ninitiators)

@@ -41,8 +41,7 @@ static bool inherit_view(struct txn *t, struct pair *p)
 	if (listed && listed < names) {
 		txn_fail(&t->error, TXN_REFUSED,
 			 "the target's initiators admit only some initiators of %s", p->host);
-		return txn_advise(&t->error,
-				  "admit all with 'holdfast initiator allow %s %s' first",
+		return txn_advise(&t->error, "admit all ('holdfast initiator allow %s %s') first",
 				  target->name, p->host);
 	}
 	if (listed)
@@ -232,7 +231,7 @@ static bool unmap(struct txn *t, const struct pair *p)
 
 	if (!config_has_written_acl(p->target))
 		return txn_fail_advice(&t->error, TXN_REFUSED,
-				       "name those that may with 'holdfast initiator allow' first",
+				       "name those that may ('holdfast initiator allow') first",
 				       "%s may log in to %s", config_unlisted_hosts(p->target),
 				       p->target->name);
 	note_exceptions(t, p, false);

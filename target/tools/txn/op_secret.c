@@ -213,7 +213,7 @@ static bool check_can_keep(struct txn *t, const struct txn_secret *which)
 		txn_fail(&t->error, TXN_REFUSED, "the secret has a file of its own");
 		return txn_advise(&t->error,
 				  "copy it to the key " PREVIOUS
-				  " in %s, reload, and repeat this without --keep-previous",
+				  " in %s, reload, and repeat this (without --keep-previous)",
 				  t->name);
 	}
 	return txn_text(t, section(t, which), names[0].secret) ||
@@ -231,14 +231,14 @@ static bool check(struct txn *t, const struct txn_secret *which, struct sharers 
 	    !check_target_secret_applies(t, which))
 		return false;
 	if (!new_user(t, which) && !txn_text(t, section(t, which), n->user))
-		return txn_fail_advice(&t->error, TXN_BAD_ARGUMENT, "name one with --user",
+		return txn_fail_advice(&t->error, TXN_BAD_ARGUMENT, "name one (--user)",
 				       "there is no %s yet", n->user);
 	if (sharers_find(t, which, others) && !t->options.force && !t->options.dry_run) {
 		txn_fail(&t->error, TXN_NEEDS_FORCE, "%s is also the secret of %s", others->path,
 			 others->names);
 		return txn_advise(
 			&t->error,
-			"give %s a secret_file of its own, or add --force to change it for all",
+			"give %s a secret_file of its own (or add --force to change it for all)",
 			which->owner);
 	}
 	if (t->error.kind)
@@ -281,13 +281,13 @@ static bool update_previous(struct txn *t, const struct txn_secret *which, const
 		return txn_advise(
 			&t->error,
 			"a new script has the current secret ('holdfast host script'); when all "
-			"hosts use it, retire the previous one with 'holdfast secret retire %s'",
+			"hosts use it, retire the previous one ('holdfast secret retire %s')",
 			which->owner);
 	}
-	txn_note_add(t,
-		     "the previous secret stays valid until you retire it with 'holdfast secret "
-		     "retire %s'",
-		     which->owner);
+	txn_note_add(
+		t,
+		"the previous secret stays valid until you retire it ('holdfast secret retire %s')",
+		which->owner);
 	/* A repeated command must not replace the secret that hosts still use. */
 	return !strcmp(old, secret) || set(t, which, PREVIOUS, old);
 }

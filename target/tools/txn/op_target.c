@@ -26,8 +26,8 @@ bool txn_target_add(struct txn *t, const char *name, const struct txn_key *keys,
 		return false;
 	}
 	if (!json_object_get(item, "initiators") && !json_object_get(item, "hosts"))
-		txn_note(t, "every host that reaches it may log in: 'holdfast initiator allow' "
-			    "restricts it");
+		txn_note(t, "every host that reaches it may log in ('holdfast initiator allow' "
+			    "restricts it)");
 	return txn_append(t, t->edit.doc.root, "targets", item);
 }
 

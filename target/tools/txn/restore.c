@@ -106,15 +106,15 @@ static bool choose_version(struct sequence *s, struct txn_error *e)
 			s->manifest = v;
 	if (*json_get_text(s->manifest, "damaged") &&
 	    !(s->r->salvage && json_get_int(s->manifest, "size")))
-		txn_fail_advice(e, TXN_REFUSED,
-				json_get_int(s->manifest, "size")
-					? "restore another version, or the rest of this one with "
-					  "--salvage. After a repair, run 'holdfast backup verify'"
-					: "restore another version, or this one with qemu-img "
-					  "(docs/restore.md)",
-				"version %s@%s is damaged: %s", s->r->lun,
-				json_get_text(s->manifest, "name"),
-				json_get_text(s->manifest, "damaged"));
+		txn_fail_advice(
+			e, TXN_REFUSED,
+			json_get_int(s->manifest, "size")
+				? "restore another version, or the rest of this one (--salvage). "
+				  "After a repair, run 'holdfast backup verify'"
+				: "restore another version, or this one with qemu-img "
+				  "(docs/restore.md)",
+			"version %s@%s is damaged: %s", s->r->lun,
+			json_get_text(s->manifest, "name"), json_get_text(s->manifest, "damaged"));
 	return !e->kind;
 }
 
@@ -211,11 +211,10 @@ static bool add_at_address(struct txn *t, const struct sequence *s)
 	if (s->r->target && strchr(target, '/'))
 		return txn_lun_add(t, target, s->r->name, NULL, 0);
 	if (!s->r->target && !txn_has_target(t, target))
-		return txn_fail_advice(&t->error, TXN_NOT_FOUND,
-				       "add it with 'holdfast target add', or name another one "
-				       "with --target",
-				       "the LUN was in the target %s, which this server lacks",
-				       target) ||
+		return txn_fail_advice(
+			       &t->error, TXN_NOT_FOUND,
+			       "add it ('holdfast target add'), or name another one (--target)",
+			       "the LUN was in the target %s, which this server lacks", target) ||
 		       txn_blame(&t->error, "--target");
 	snprintf(address, sizeof(address), "%s/%s", target,
 		 json_get_text(json_object_get(s->manifest, "settings"), "lun"));
@@ -291,7 +290,7 @@ static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn
 	if (r->target || r->nkeys > (given_key(r, "path") != NULL) || !has_given_store(t, l, r))
 		return txn_fail_advice(
 			&t->error, TXN_EXISTS,
-			"change it with 'holdfast lun set', or give the name of a new LUN",
+			"change it ('holdfast lun set'), or give the name of a new LUN",
 			"LUN %s exists, and keeps its target and settings", r->name);
 	status = txn_request_lun(t, "lun list", r->name, &t->error);
 	offline = txn_string_is(status, "state", "offline");
@@ -332,7 +331,7 @@ static bool check_same_disk(struct txn *t, const struct sequence *s, const struc
 		return true;
 	return txn_fail_advice(&t->error, TXN_REFUSED,
 			       "give the name of a new LUN, or give that disk its old name again "
-			       "with 'holdfast lun rename'",
+			       "('holdfast lun rename')",
 			       "%s@%s is a backup of the disk that is now LUN %s, and LUN %s is "
 			       "another disk",
 			       s->r->lun, json_get_text(s->manifest, "name"), s->original, l->name);
@@ -387,7 +386,7 @@ static bool prepare_lun(struct txn *t, void *arg)
 		       (r->online ? take_offline(t, s) : txn_require_uninterrupted(t));
 	return (may_complete(t, s, &l) && has_given_store(t, &l, r)) ||
 	       txn_fail_advice(&t->error, TXN_EXISTS,
-			       "repeat that command, or use 'holdfast lun remove'",
+			       "repeat that command, or remove the LUN ('holdfast lun remove')",
 			       "LUN %s is an incomplete clone or restore of other data", r->name);
 }
 
@@ -437,7 +436,7 @@ static bool fill_lun(struct txn_error *e, void *arg)
 	if (e->kind == TXN_TIMEOUT && !e->advice && s->fill.mode == FILL_IN_PLACE &&
 	    !s->options->dry_run)
 		txn_advise(e, "the LUN stays offline. When the restore has succeeded (see "
-			      "'holdfast history'), bring it online with 'holdfast lun online'");
+			      "'holdfast history'), bring it online ('holdfast lun online')");
 	s->written = !e->kind && !s->options->dry_run;
 	return !e->kind;
 }
@@ -513,8 +512,8 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 		txn_note_add(t, "WARNING: " KEEPS_WWID "%s", s->wwid_advice);
 	if (s->fill.mode == FILL_IN_PLACE && !dry_run && !s->r->online)
 		txn_note_add(t,
-			     "Make sure that every host has detached it, then run 'holdfast lun "
-			     "online %s'.",
+			     "Make sure that every host has detached it, then bring it online "
+			     "('holdfast lun online %s').",
 			     name);
 	json_object_foreach(json_object_get(s->manifest, "settings"), key, value)
 		if (s->fill.mode != FILL_IN_PLACE && !is_copy(s->r) &&
@@ -535,8 +534,9 @@ static void advise_on_state(struct txn_error *e, const struct sequence *s)
 	e->advice = NULL;
 	txn_advise(e, "the data is restored, but the LUN %s",
 		   e->kind == TXN_NEEDS_FORCE
-			   ? "stays offline: if you accept this, use 'holdfast lun online --force'"
-			   : "may still be offline: use 'holdfast lun online'");
+			   ? "stays offline: if you accept this, bring it online ('holdfast lun "
+			     "online --force')"
+			   : "may still be offline: bring it online ('holdfast lun online')");
 }
 
 static bool await_hosts(struct sequence *s, struct txn_error *e)

@@ -61,8 +61,9 @@ static bool finish_rollback(const char *path, const struct txn_options *options,
 	free(e->advice);
 	e->advice = NULL;
 	if (e->kind == TXN_NEEDS_FORCE)
-		return txn_advise(e, "the data is rolled back, but the LUN stays offline: if you "
-				     "accept this, use 'holdfast lun online --force'");
+		return txn_advise(e,
+				  "the data is rolled back, but the LUN stays offline: if you "
+				  "accept this, bring it online ('holdfast lun online --force')");
 	return txn_advise(e, "the data is rolled back, but the LUN may still be offline: %s",
 			  r->size ? "repeat the rollback" : "use 'holdfast lun online'");
 }

@@ -131,7 +131,7 @@ static void check_count(struct txn *t, unsigned was, unsigned is, unsigned limit
 		       "%s would have up to %u sessions (expected at most %u, %s)", whose, is,
 		       limit, reason);
 	txn_confirm(t, "sessions_per_path", effect,
-		    "give the hosts fewer sessions per path, portals or targets, or add --force");
+		    "give the hosts fewer sessions per path, portals or targets (or add --force)");
 }
 
 static void check_counts(struct txn *t, const struct config *before, const struct config *after)

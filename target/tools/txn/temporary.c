@@ -18,8 +18,8 @@
 enum { PREFIX_MAX = 128 }; /* bytes of the target's name before its colon */
 
 static const char restore_advice[] =
-	"open it on a single server that can read the destination, or use 'holdfast backup "
-	"restore' with a new name (docs/restore-vm.md)";
+	"open it on a single server that can read the destination, or restore it under a new name "
+	"('holdfast backup restore', docs/restore-vm.md)";
 
 struct sequence {
 	const struct txn_temporary *r;
@@ -74,7 +74,7 @@ static bool check_host(struct txn *t, const struct sequence *s)
 		txn_blame(&t->error, "host");
 	} else if (original && config_needs_chap(&original->auth) && !host->auth.user[0]) {
 		txn_confirm(t, host->name, "it has no CHAP secret, but the original needs one",
-			    "give it one with 'holdfast secret set', or add --force");
+			    "give it one ('holdfast secret set') (or add --force)");
 	} else if (original) {
 		txn_note_no_chap(t, cfg, original, host->name);
 	}

@@ -49,7 +49,8 @@ int cli_upgrade(const struct cli_args *a)
 	answer = cli_next_answer(a->socket, fd);
 	close(fd);
 	if (!answer) {
-		cli_advise("the outcome is not known: see 'holdfast status' and the daemon's log");
+		cli_advise("the outcome is not known: see the status ('holdfast status') and the "
+			   "daemon's log");
 		return EXIT_UNKNOWN;
 	}
 	result = cli_result(answer);
