@@ -18,7 +18,7 @@ static int null_open(struct backend *be, const struct backend_options *o)
 		.extents = true,
 		.readonly = o->readonly,
 	};
-	snprintf(be->about, sizeof(be->about), "engine=null");
+	be->about = (struct backend_about){ "null", .text = "engine=null" };
 	return 0;
 }
 

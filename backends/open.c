@@ -213,7 +213,7 @@ static int link_open(struct backend *be, const struct backend_options *o)
 	be->caps = be->next ? be->next->caps : (struct io_caps){ 0 };
 	be->caps.prompt = false;
 	if (be->next)
-		memcpy(be->about, be->next->about, sizeof(be->about));
+		be->about = be->next->about;
 	be->inherited = false;
 	r = be->ops->open(be, o);
 	if (be->handover)
@@ -413,10 +413,11 @@ int backend_retry(struct backend *be)
 void backend_drop(struct backend *be)
 {
 	/* Problems that file_watch.c found in the old store. */
-	const uint32_t seen = 1u << TROUBLE_HUNG | 1u << TROUBLE_SHRUNK | 1u << TROUBLE_DELETED |
-			      1u << TROUBLE_MOVED | 1u << TROUBLE_REPLACED | 1u << TROUBLE_IMAGE |
-			      1u << TROUBLE_SHARED | 1u << TROUBLE_FENCED |
-			      1u << TROUBLE_INACCESSIBLE | 1u << TROUBLE_ODD_SIZE;
+	const uint64_t seen = TROUBLE_BIT(TROUBLE_HUNG) | TROUBLE_BIT(TROUBLE_SHRUNK) |
+			      TROUBLE_BIT(TROUBLE_DELETED) | TROUBLE_BIT(TROUBLE_MOVED) |
+			      TROUBLE_BIT(TROUBLE_REPLACED) | TROUBLE_BIT(TROUBLE_IMAGE) |
+			      TROUBLE_BIT(TROUBLE_SHARED) | TROUBLE_BIT(TROUBLE_FENCED) |
+			      TROUBLE_BIT(TROUBLE_INACCESSIBLE) | TROUBLE_BIT(TROUBLE_ODD_SIZE);
 
 	for (; be; be = be->next) {
 		assert(__atomic_load_n(&be->busy, __ATOMIC_ACQUIRE));
@@ -511,7 +512,7 @@ void backend_close(struct backend *be)
 
 const char *backend_handover_obstacle(const struct backend *be)
 {
-	if (trouble_of(be) & 1u << TROUBLE_EXCHANGED)
+	if (trouble_is_set(be, TROUBLE_EXCHANGED))
 		return "its plugin has ended, and other files have the names of its image";
 	for (; be; be = be->next)
 		if (be->ops == &volatile_ops)

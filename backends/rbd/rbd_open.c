@@ -462,7 +462,8 @@ static int image_settle(struct image *m)
 	if (r)
 		return backend_fail(be, r, "cannot start a thread for the image %s: %s", m->label,
 				    strerror(-r));
-	snprintf(be->about, sizeof(be->about), "engine=librbd image=%.80s", m->label);
+	be->about.engine = "librbd";
+	snprintf(be->about.text, sizeof(be->about.text), "engine=librbd image=%.80s", m->label);
 	return 0;
 }
 

@@ -50,7 +50,7 @@ static int suspend_move(struct mirror *m, struct error *e)
 	mirror_suspend(m);
 	await_thread(m);
 	mirror_set_job(m, 0);
-	return error_set(e, -ECANCELED, "failed", NULL,
+	return error_set(e, -ECANCELED, ERROR_FAILED, NULL,
 			 "a stop or an upgrade has interrupted it, and it resumes afterwards");
 }
 
@@ -75,7 +75,7 @@ static int run_move(struct snapshot_job *j, struct error *e)
 	if (state != MIRROR_FAILED && !j->withdrawn)
 		return suspend_move(m, e);
 	if (j->withdrawn)
-		error_set(e, 0, "failed", NULL, "the job was cancelled");
+		error_set(e, 0, ERROR_FAILED, NULL, "the job was cancelled");
 	while (mirror_stop(m) && !daemon_stops())
 		sleep(STOP_AGAIN_S);
 	mirror_run(m); /* for the removal of the copy */
@@ -172,7 +172,8 @@ json_t *live_move_names(void)
 
 static int not_moving(const struct lu *lu, struct error *e)
 {
-	return error_set(e, -ENOENT, "not_found", NULL, "LUN %s is not being moved", lu->id.name);
+	return error_set(e, -ENOENT, ERROR_NOT_FOUND, NULL, "LUN %s is not being moved",
+			 lu->id.name);
 }
 
 int live_move_find(struct lu *lu, const char *path, uint64_t *job, struct error *e)
@@ -181,7 +182,7 @@ int live_move_find(struct lu *lu, const char *path, uint64_t *job, struct error 
 	int err = m ? 0 : not_moving(lu, e);
 
 	if (m && strcmp(mirror_path(m), path) != 0)
-		err = error_set(e, -EBUSY, "refused", "stop that ('holdfast job cancel')",
+		err = error_set(e, -EBUSY, ERROR_REFUSED, "stop that ('holdfast job cancel')",
 				"LUN %s is being moved to %s", lu->id.name, mirror_path(m));
 	*job = m && mirror_job(m) != JOB_STARTING ? mirror_job(m) : 0;
 	mirror_put(m);

@@ -136,10 +136,10 @@ static int find_source(struct live_restore *r, struct error *e)
 
 	hex_put(disk, s->uuid, sizeof(s->uuid));
 	if (err)
-		return error_set(e, err, "failed", NULL, "the end of %s %s", s->l->path,
+		return error_set(e, err, ERROR_FAILED, NULL, "the end of %s %s", s->l->path,
 				 state_json_problem(err));
 	if (strcmp(disk, r->source.disk) != 0)
-		return error_set(e, -ESTALE, "failed", NULL,
+		return error_set(e, -ESTALE, ERROR_FAILED, NULL,
 				 "%s is the incomplete file of another LUN", s->l->path);
 	err = restore_source_load(s->state_dir, s->uuid, &recorded);
 	if (!err && !strcmp(recorded.pin, r->source.pin))
@@ -397,7 +397,8 @@ int live_restore_halt(struct snapshot_set *s, const atomic_bool *cancel, struct 
 
 static int not_incomplete(const struct snapshot_set *s, struct error *e)
 {
-	return error_set(e, -ENOENT, "refused", NULL, "LUN %s is not being restored", s->l->name);
+	return error_set(e, -ENOENT, ERROR_REFUSED, NULL, "LUN %s is not being restored",
+			 s->l->name);
 }
 
 int live_restore_examine(const struct snapshot_set *s, struct error *e)
@@ -407,7 +408,7 @@ int live_restore_examine(const struct snapshot_set *s, struct error *e)
 		store_open(&store, config_place(s->l), O_RDONLY | O_NONBLOCK, STORE_UNCHECKED);
 
 	if (err)
-		return error_set(e, err, "failed", NULL, "cannot open %s: %s", s->l->path,
+		return error_set(e, err, ERROR_FAILED, NULL, "cannot open %s: %s", s->l->path,
 				 store_error_text(err));
 	close(store.fd);
 	return store.incomplete;
@@ -452,13 +453,13 @@ int live_restore_accept_loss(struct snapshot_set *s, bool force, struct error *e
 		return 0;
 	if (status.state == LIVE_RESTORE_UNREACHABLE && !force)
 		return error_set(
-			e, -EAGAIN, "needs_force",
+			e, -EAGAIN, ERROR_NEEDS_FORCE,
 			"bring the backup back, or name its new address. If it is gone for "
 			"good, add --force",
 			"the backup of LUN %s cannot be read, but may be intact", s->l->name);
 	if (!snapshot_set_is_incomplete(s))
 		return not_incomplete(s, e);
-	return error_set(e, -EAGAIN, "conflict", "wait until the copy has stopped",
+	return error_set(e, -EAGAIN, ERROR_CONFLICT, "wait until the copy has stopped",
 			 "LUN %s may still get more of its data", s->l->name);
 }
 
@@ -471,7 +472,7 @@ int live_restore_relocate(struct snapshot_set *s, const char *to, const atomic_b
 	if (!live_restore_status(s, &status))
 		return not_incomplete(s, e);
 	if (!*status.source.pin)
-		return error_set(e, -EAGAIN, "conflict", "see 'holdfast problem list'",
+		return error_set(e, -EAGAIN, ERROR_CONFLICT, "see 'holdfast problem list'",
 				 "the file of LUN %s has not been opened yet", s->l->name);
 	(void)snprintf(status.source.to, sizeof(status.source.to), "%s", to);
 	err = restore_source_pin(&status.source, s->state_dir, cancel, e);

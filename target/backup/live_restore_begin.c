@@ -54,7 +54,7 @@ static int check_abandoning(const struct snapshot_job *j, struct error *e)
 	/* The same command was interrupted before the LUN could be served. */
 	if (s->l->cloning || (j->rq.overwrite && j->rq.no_snapshot))
 		return 0;
-	return error_set(e, -EINPROGRESS, "refused",
+	return error_set(e, -EINPROGRESS, ERROR_REFUSED,
 			 "wait until it has all its data, or discard it (--force --no-snapshot)",
 			 "LUN %s is still being restored, so no snapshot can keep what hosts have "
 			 "written to it",
@@ -71,7 +71,7 @@ static int pin_version(struct beginning *b, struct error *e)
 
 	if (t->salvage || t->rehearsal || !s->l->path || s->l->readonly ||
 	    s->l->type == LUN_WITNESS || t->cfg->failover || t->cfg->cluster.name)
-		return error_set(e, -EINVAL, "refused", "do not serve it early (--serve-early)",
+		return error_set(e, -EINVAL, ERROR_REFUSED, "do not serve it early (--serve-early)",
 				 "only the writable data file of a single server can be served "
 				 "early, and not in a salvage or a rehearsal");
 	hex_put(source->disk, s->uuid, sizeof(s->uuid));

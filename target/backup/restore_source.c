@@ -151,8 +151,8 @@ static int change_pin(const char *op, const struct restore_source *s, const char
 	err = fetch_ask(&l.fetch, request_for(op, s), "pin", &answer);
 	json_decref(answer);
 	if (err)
-		error_set(e, err, "refused", NULL, "cannot %s version %s@%s: %s", op, s->directory,
-			  s->version, l.fetch.error);
+		error_set(e, err, ERROR_REFUSED, NULL, "cannot %s version %s@%s: %s", op,
+			  s->directory, s->version, l.fetch.error);
 	restore_link_close(&l);
 	return err;
 }

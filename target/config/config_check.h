@@ -26,6 +26,7 @@ struct check {
 	/* With look: directories whose file systems do not answer. They are asked once. */
 	char **silent;
 	unsigned nsilent;
+	struct config_failure *failure; /* for config_examine(); or NULL */
 };
 
 /* Completes c, which reader_section() filled from the root node. Adds errors to the reader. */

@@ -46,13 +46,13 @@ static const char *in_dir(const char *name)
 }
 
 /* Without TROUBLE_HUNG, which any I/O gets on a slow machine. */
-static uint32_t troubles(const struct backend *be)
+static uint64_t troubles(const struct backend *be)
 {
-	return trouble_of(be) & ~(1u << TROUBLE_HUNG);
+	return trouble_of(be) & ~(TROUBLE_BIT(TROUBLE_HUNG));
 }
 
 /* It is looked at every two seconds. */
-static bool told(const struct backend *be, uint32_t want)
+static bool told(const struct backend *be, uint64_t want)
 {
 	return UNIT_AWAIT(troubles(be) == want);
 }
@@ -110,9 +110,9 @@ static void test_names(void)
 	rename(in_dir("moved"), in_dir("elsewhere"));
 	rename(in_dir("replaced"), in_dir("old"));
 	close(open(in_dir("replaced"), O_CREAT | O_WRONLY, 0600));
-	CU_ASSERT(told(deleted, 1u << TROUBLE_DELETED));
-	CU_ASSERT(told(moved, 1u << TROUBLE_MOVED));
-	CU_ASSERT(told(replaced, 1u << TROUBLE_REPLACED));
+	CU_ASSERT(told(deleted, TROUBLE_BIT(TROUBLE_DELETED)));
+	CU_ASSERT(told(moved, TROUBLE_BIT(TROUBLE_MOVED)));
+	CU_ASSERT(told(replaced, TROUBLE_BIT(TROUBLE_REPLACED)));
 	CU_ASSERT_EQUAL(troubles(well), 0);
 	/* It is served on, and the command in the log saves all of it. */
 	CU_ASSERT_EQUAL(suite_io(deleted, IO_WRITE, 3 * MIB, MIB, buf), 0);
@@ -151,10 +151,10 @@ static void test_cut(void)
 	/* At once, for who asks; and then for whatever is asked. */
 	CU_ASSERT_EQUAL(suite_io(flushed, IO_FLUSH, 0, 0, NULL), -ENXIO);
 	CU_ASSERT_EQUAL(suite_io(read, IO_READ, 5 * MIB, 4096, back), -ENXIO);
-	CU_ASSERT_EQUAL(troubles(read), 1u << TROUBLE_SHRUNK);
+	CU_ASSERT_EQUAL(troubles(read), TROUBLE_BIT(TROUBLE_SHRUNK));
 	CU_ASSERT_EQUAL(suite_io(read, IO_WRITE, 0, MIB, buf), -ENXIO);
 	CU_ASSERT_EQUAL(suite_io(read, IO_READ, 0, MIB, back), -ENXIO);
-	CU_ASSERT(told(idle, 1u << TROUBLE_SHRUNK));
+	CU_ASSERT(told(idle, TROUBLE_BIT(TROUBLE_SHRUNK)));
 	/* The word of the administrator does not help before the size does. */
 	backend_clear_error(read);
 	CU_ASSERT_EQUAL(suite_io(read, IO_READ, 0, MIB, back), -ENXIO);
@@ -188,7 +188,7 @@ static void test_device_shrinks(void)
 		SUITE_SKIP(m->why);
 	be = store(m->path, true);
 	device_resize(m, 0);
-	CU_ASSERT(told(be, 1u << TROUBLE_SHRUNK));
+	CU_ASSERT(told(be, TROUBLE_BIT(TROUBLE_SHRUNK)));
 	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, 4096, back), -ENXIO);
 	device_resize(m, 64);
 	backend_clear_error(be);
@@ -300,7 +300,7 @@ static void test_full_until_there_is_room(void)
 		file_full(&f, -ENOSPC);
 		file_space_judge(&f, &space);
 		file_space_judge(&f, &space);
-		CU_ASSERT_EQUAL(!!(troubles(&be) & 1U << TROUBLE_FULL), rows[i].full);
+		CU_ASSERT_EQUAL(!!(troubles(&be) & TROUBLE_BIT(TROUBLE_FULL)), rows[i].full);
 	}
 }
 

@@ -15,10 +15,10 @@
 #include "target/runtime/base/deadline.h"
 #include "target/runtime/base/job.h"
 #include "target/admin/health/problem_list.h"
+#include "target/runtime/base/path.h"
 #include "target/serve/cluster/served_luns.h"
 #include "target/serve/cluster/shared_config.h"
 #include "target/config/applied.h"
-#include "target/config/config_check.h"
 #include "target/config/config_diff.h"
 #include "target/admin/live/opened_targets.h"
 #include "target/admin/live/reopen.h"
@@ -34,9 +34,9 @@ struct verdict {
 	struct config *running; /* a share of the one that was compared; NULL: none yet */
 	uint64_t signature;	/* of its files at that time */
 	enum config_difference difference;
-	char error[WHY_MAX];   /* the first one in the file, or "" */
-	char refusal[WHY_MAX]; /* of a reload that would open a target, or "" */
-	uint64_t at;	       /* reactor_now_ms() */
+	struct config_failure failure; /* its text is "" for a valid file */
+	char refusal[WHY_MAX];	       /* of a reload that would open a target, or "" */
+	uint64_t at;		       /* reactor_now_ms() */
 };
 
 static struct {
@@ -85,39 +85,16 @@ static bool is_being_changed(const char *file)
 	return locked;
 }
 
-static void keep_first_error(char *lines, char error[WHY_MAX])
-{
-	const char *first = "it cannot be read";
-
-	for (char *save, *line = strtok_r(lines, "\n", &save); line;
-	     line = strtok_r(NULL, "\n", &save))
-		if (!strstr(line, ": warning: ")) {
-			first = line;
-			break;
-		}
-	(void)snprintf(error, WHY_MAX, "%s", first);
-}
-
 /* Completes v. Returns false if there is no result this time. */
 static bool compare(struct verdict *v)
 {
 	const struct config *running = v->running;
-	char *said = NULL;
-	size_t len;
-	FILE *f = open_memstream(&said, &len);
-	struct config *next;
+	struct config *next = config_examine(running, &v->failure);
 
-	if (!f)
-		return false;
-	next = config_load_again(running, running->file, f);
-	(void)fclose(f);
 	v->difference = next ? config_compare(running, next) : CONFIG_CHANGED;
-	if (!next && said)
-		keep_first_error(said, v->error);
 	if (next)
 		opened_targets_describe(running, next, v->refusal, sizeof(v->refusal));
 	config_free(next);
-	free(said);
 	return v->difference != CONFIG_CHANGED ||
 	       (!is_being_changed(running->file) && signature_of(running) == v->signature);
 }
@@ -129,8 +106,9 @@ static void poll_file(struct config *running, bool asked)
 			     .signature = signature_of(running),
 			     .at = reactor_now_ms() };
 	/* An error may be in a file that only the edited text names. */
-	const bool known = running == watch.last.running && v.signature == watch.last.signature &&
-			   (!*watch.last.error || (!asked && v.at < watch.last.at + ERROR_MS));
+	const bool known =
+		running == watch.last.running && v.signature == watch.last.signature &&
+		(!*watch.last.failure.text || (!asked && v.at < watch.last.at + ERROR_MS));
 
 	if (!known && compare(&v)) {
 		pthread_mutex_lock(&watch.lock);
@@ -336,14 +314,14 @@ static void check_difference(struct problem_list *problems, const struct verdict
 	if (v->running != daemon_cfg() || v->difference == CONFIG_SAME)
 		return;
 	/* A start reads its files as root. */
-	if (v->running->user && strstr(v->error, EXPECT_READABLE))
+	if (v->running->user && v->failure.denied)
 		raise_for_file(problems, PROBLEM_CONFIG_INVALID_UNREADABLE,
-			       "cannot be checked or reloaded", v->error);
-	else if (*v->error)
+			       "cannot be checked or reloaded", v->failure.text);
+	else if (*v->failure.text)
 		raise_for_file(problems, PROBLEM_CONFIG_INVALID,
 			       v->running->failover ? "has errors"
 						    : "has errors, so the next start would fail",
-			       v->error);
+			       v->failure.text);
 	else if (v->difference == CONFIG_CHANGED)
 		raise_for_file(problems, PROBLEM_CONFIG_CHANGED,
 			       "has changes that the daemon has not applied", v->refusal);
@@ -388,7 +366,7 @@ json_t *config_watch_json(struct problem_list *problems)
 
 	pthread_mutex_lock(&watch.lock);
 	/* Where the file's own errors prevent a start, another version would not help. */
-	if (*installed.error && (daemon_cfg()->failover || !*watch.last.error))
+	if (*installed.error && (daemon_cfg()->failover || !*watch.last.failure.text))
 		raise_for_file(problems, PROBLEM_CONFIG_UNSUPPORTED,
 			       "cannot be served by the installed daemon", installed.error);
 	else

@@ -22,7 +22,7 @@
 
 static void lun_now(struct impact_lun *f, const struct lu *lu)
 {
-	const uint32_t troubles = trouble_of(lu->be);
+	const uint64_t troubles = trouble_of(lu->be);
 	struct snapshot_summary snapshots;
 
 	if (lu_identified(lu_known(lu)))
@@ -30,9 +30,10 @@ static void lun_now(struct impact_lun *f, const struct lu *lu)
 	f->open = !backend_busy(lu->be);
 	f->size = f->open ? __atomic_load_n(&backend_caps(lu->be)->size, __ATOMIC_ACQUIRE) : 0;
 	/* A gateway whose section differs from the owner's must be able to correct it. */
-	f->standby = lu->share && troubles & 1U << TROUBLE_ELSEWHERE && share_is_alike(lu->share);
-	f->deleted = troubles & 1U << TROUBLE_DELETED;
-	f->replaced = troubles & 1U << TROUBLE_REPLACED;
+	f->standby =
+		lu->share && troubles & TROUBLE_BIT(TROUBLE_ELSEWHERE) && share_is_alike(lu->share);
+	f->deleted = troubles & TROUBLE_BIT(TROUBLE_DELETED);
+	f->replaced = troubles & TROUBLE_BIT(TROUBLE_REPLACED);
 	snapshot_set_summary(lu->snapshots, &snapshots);
 	f->rolling_back = snapshots.rolling_back;
 	f->moving = mirror_is_copying(lu);
@@ -161,7 +162,7 @@ static unsigned lun_next(struct impact_lun *f, const struct config *next,
 	f->unmarked = was && l->path && backend_busy(lu->be) &&
 		      (config_backing_id(was) != config_backing_id(l) ||
 		       (!was->online && l->online && config_has_mark(l)));
-	if (f->unmarked || (was && trouble_of(lu->be) & 1U << TROUBLE_MOVED))
+	if (f->unmarked || (was && trouble_is_set(lu->be, TROUBLE_MOVED)))
 		questions |= PROBE_MARK;
 	if (was && config_backing_id(was) != config_backing_id(l) && mirror_is_offered(lu))
 		questions |= PROBE_MARK;

@@ -17,7 +17,7 @@
  * its backend.
  */
 enum { IS_DAMAGED = TROUBLES, IS_NOT_READY, IS_FAILED, IS_SERVED };
-_Static_assert(TROUBLES <= 32 && IS_SERVED < 64, "lun_state_of() has a bit for each");
+_Static_assert(IS_SERVED < 64, "lun_state_of() has a bit for each");
 
 /* What is told of some LUNs only. */
 enum where {
@@ -183,6 +183,9 @@ static const struct row {
 	  { "full", "its pool in Ceph is full or has reached its quota, and hosts' writes wait",
 	    PROBLEM_LUN_FULL_CEPH, false, false, "critical" },
 	  CEPH },
+	{ TROUBLE_DAMAGED_TABLES,
+	  { io_errors, "the tables of its backup version are damaged, so reads fail",
+	    PROBLEM_LUN_IO_ERRORS_TABLES, false, false, "critical" } },
 	{ TROUBLE_HUNG,
 	  { "hung", "its backup version cannot be read, and reads fail", PROBLEM_LUN_HUNG_TEMPORARY,
 	    false, false, "critical" },
@@ -308,8 +311,7 @@ static unsigned where_is(const struct lu *lu)
 {
 	const struct config_lun *l = lu->opening ? opening_lun(lu->opening) : NULL;
 	const unsigned cloning = why_offline(lu, l);
-	const unsigned ceph =
-		CEPH | (trouble_of(lu->be) & 1U << TROUBLE_FULL ? POOL_FULL : ANYWHERE);
+	const unsigned ceph = CEPH | (trouble_is_set(lu->be, TROUBLE_FULL) ? POOL_FULL : ANYWHERE);
 	const unsigned gateways = ceph | GATEWAYS | (shared_config_in_use() ? ANYWHERE : OWN_FILE);
 
 	if (l && l->version)

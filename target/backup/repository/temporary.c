@@ -62,7 +62,7 @@ static int ask_state(struct temporary *t)
 		return err;
 	t->tables = (enum view_state)json_get_int(state, "tables");
 	t->ask_ms = reactor_now_ms() + (t->tables == VIEW_CHECKING ? ASK_CHECKING_MS : ASK_MS);
-	if (trouble_set(t->be, TROUBLE_HUNG, t->tables == VIEW_DAMAGED) &&
+	if (trouble_set(t->be, TROUBLE_DAMAGED_TABLES, t->tables == VIEW_DAMAGED) &&
 	    t->tables == VIEW_DAMAGED)
 		log_error("event=backup_unreadable lun=%s msg=%s", t->o->name,
 			  LOG_Q("the tables of this version are damaged"));
@@ -294,7 +294,7 @@ static int open_parts(struct temporary *t)
 	be->caps = (struct io_caps){
 		.size = size, .align = 1, .readonly = o->readonly, .durable = true
 	};
-	(void)snprintf(be->about, sizeof(be->about), "engine=backup");
+	be->about = (struct backend_about){ "backup", .text = "engine=backup" };
 	return 0;
 }
 

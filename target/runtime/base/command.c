@@ -199,7 +199,7 @@ static int report(const struct shell_command *c, int r, int status, const char *
 		(void)snprintf(how, sizeof(how), "exited with status %d", WEXITSTATUS(status));
 	if (c->lun)
 		(void)snprintf(lun, sizeof(lun), "LUN %s: ", c->lun);
-	e->code = "refused";
+	e->code = ERROR_REFUSED;
 	e->hint = "the command is in the LUN's section 'snapshots', and runs with the daemon's "
 		  "privileges";
 	(void)snprintf(e->text, sizeof(e->text), "%sthe '%s' command %s%s%.250s", lun, c->key, how,

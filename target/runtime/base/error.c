@@ -5,7 +5,29 @@
 #include <stdio.h>
 #include <string.h>
 
-int error_set(struct error *e, int err, const char *code, const char *hint, const char *fmt, ...)
+static const char *const code_names[] = {
+	[ERROR_FAILED] = "failed",	     [ERROR_REFUSED] = "refused",
+	[ERROR_NOT_FOUND] = "not_found",     [ERROR_BAD_REQUEST] = "bad_request",
+	[ERROR_EXISTS] = "exists",	     [ERROR_CONFLICT] = "conflict",
+	[ERROR_NEEDS_FORCE] = "needs_force", [ERROR_BACKEND] = "backend",
+	[ERROR_TIMEOUT] = "timeout",	     [ERROR_INTERNAL] = "internal",
+};
+
+const char *error_code_name(enum error_code code)
+{
+	return code_names[code];
+}
+
+enum error_code error_code_named(const char *name)
+{
+	for (unsigned code = 0; code < sizeof(code_names) / sizeof(*code_names); code++)
+		if (!strcmp(name, code_names[code]))
+			return (enum error_code)code;
+	return ERROR_FAILED;
+}
+
+int error_set(struct error *e, int err, enum error_code code, const char *hint, const char *fmt,
+	      ...)
 {
 	va_list ap;
 
@@ -19,5 +41,6 @@ int error_set(struct error *e, int err, const char *code, const char *hint, cons
 
 int error_set_io(struct error *e, int err, const char *verb, const char *path)
 {
-	return error_set(e, err, "failed", NULL, "cannot %s %s: %s", verb, path, strerror(-err));
+	return error_set(e, err, ERROR_FAILED, NULL, "cannot %s %s: %s", verb, path,
+			 strerror(-err));
 }

@@ -52,8 +52,8 @@ static void suspend(struct read_cache *rc)
 
 static bool is_failing(struct read_cache *rc, const struct lu_view *p)
 {
-	const uint32_t troubles = 1U << TROUBLE_HUNG | 1U << TROUBLE_SHRUNK |
-				  1U << TROUBLE_FILE_SYSTEM | 1U << TROUBLE_READONLY;
+	const uint64_t troubles = TROUBLE_BIT(TROUBLE_HUNG) | TROUBLE_BIT(TROUBLE_SHRUNK) |
+				  TROUBLE_BIT(TROUBLE_FILE_SYSTEM) | TROUBLE_BIT(TROUBLE_READONLY);
 	const struct cache_unit *oldest =
 		cds_list_empty(&rc->units)
 			? NULL

@@ -132,7 +132,7 @@ static bool worth_waiting(const struct resting *r, const struct backend *be, uin
 		return false;
 	if (r->sync.running)
 		return r->sync.ms < BACKEND_SYNC_HUNG_MS;
-	return !(trouble_of(be) & 1U << TROUBLE_HUNG) &&
+	return !trouble_is_set(be, TROUBLE_HUNG) &&
 	       (!r->units || waited_ms < r->synced_ms + UNITS_MS);
 }
 

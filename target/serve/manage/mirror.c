@@ -109,8 +109,9 @@ int mirror_new(struct lu *lu, struct store_place to, struct mirror **out, struct
 	}
 	pthread_mutex_unlock(&mirrors_lock);
 	if (obstacle)
-		return error_set(e, -EBUSY, "refused", NULL, "LUN %s %s", lu->id.name, obstacle);
-	return *out ? 0 : error_set(e, -ENOMEM, "internal", NULL, "out of memory");
+		return error_set(e, -EBUSY, ERROR_REFUSED, NULL, "LUN %s %s", lu->id.name,
+				 obstacle);
+	return *out ? 0 : error_set(e, -ENOMEM, ERROR_INTERNAL, NULL, "out of memory");
 }
 
 /* The caller has a reference. */
@@ -133,7 +134,7 @@ int mirror_stop(struct mirror *m)
 {
 	int err;
 
-	mirror_fail(m, "failed", "the move was stopped");
+	mirror_fail(m, ERROR_FAILED, "the move was stopped");
 	if (!m->failed)
 		return 0;
 	err = mirror_withdraw(m);
@@ -206,7 +207,7 @@ static void prepare_offer(struct mirror *m, const struct config_lun *next, const
 	const int err = successor_mark(next->path, daemon_state.state_dir, m->readonly, &m->mark);
 
 	if (err) {
-		mirror_fail(m, "failed", "cannot mark %s: %s", next->path, strerror(-err));
+		mirror_fail(m, ERROR_FAILED, "cannot mark %s: %s", next->path, strerror(-err));
 		return;
 	}
 	snapshot_follow_prepare(m->snapshots, next, data_dir);
@@ -226,7 +227,7 @@ static void name_successor(struct mirror *m)
 		err = successor_name(daemon_state.state_dir, &m->mark);
 	pthread_mutex_unlock(&m->offer_lock);
 	if (err)
-		mirror_fail(m, "failed", "cannot write to %s: %s", daemon_state.state_dir,
+		mirror_fail(m, ERROR_FAILED, "cannot write to %s: %s", daemon_state.state_dir,
 			    strerror(-err));
 	pthread_mutex_lock(&m->lock);
 	if (m->state == MIRROR_CURRENT)
@@ -245,12 +246,12 @@ int mirror_offer(struct mirror *m, const struct config_lun *next, const char *da
 		return -EIO;
 	if (state == MIRROR_COPYING || state == MIRROR_HANDED_OVER ||
 	    !mirror_is_open_copy(m, next->path))
-		return error_set(e, -EINVAL, "refused", NULL, "%s is not a complete copy of LUN %s",
-				 next->path, next->name);
+		return error_set(e, -EINVAL, ERROR_REFUSED, NULL,
+				 "%s is not a complete copy of LUN %s", next->path, next->name);
 	if (state == MIRROR_OFFERED)
 		return 0;
 	if (!snapshot_follow_begin(m->snapshots))
-		return error_set(e, -EBUSY, "conflict", "wait until that has ended",
+		return error_set(e, -EBUSY, ERROR_CONFLICT, "wait until that has ended",
 				 "another job of LUN %s is in progress", next->name);
 	m->holds_snapshots = true;
 	prepare_offer(m, next, data_dir);
@@ -328,7 +329,7 @@ void mirror_lu_closed(struct lu *lu)
 		pthread_mutex_unlock(&m->sync_lock);
 		snapshot_follow_commit(m->snapshots);
 	} else {
-		mirror_fail(m, "failed", "the LUN was closed or reopened meanwhile");
+		mirror_fail(m, ERROR_FAILED, "the LUN was closed or reopened meanwhile");
 		(void)mirror_withdraw(m); /* mirror_stop() repeats it */
 	}
 	leave_lu(m);

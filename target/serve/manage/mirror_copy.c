@@ -47,7 +47,7 @@ static void request_here(struct msg *msg)
 
 static void disk_failed(struct mirror *m, const struct io_req *io)
 {
-	mirror_fail(m, "backend", "cannot %s the old storage: %s",
+	mirror_fail(m, ERROR_BACKEND, "cannot %s the old storage: %s",
 		    io->op == IO_FLUSH ? "flush" : "read", strerror(-io->result));
 }
 
@@ -77,7 +77,7 @@ void mirror_check_size(struct mirror *m)
 {
 	pthread_mutex_lock(&m->lu_lock);
 	if (m->lu && __atomic_load_n(&backend_caps(m->lu->be)->size, __ATOMIC_ACQUIRE) != m->size)
-		mirror_fail(m, "failed", "the LUN has grown meanwhile");
+		mirror_fail(m, ERROR_FAILED, "the LUN has grown meanwhile");
 	pthread_mutex_unlock(&m->lu_lock);
 }
 
@@ -137,7 +137,7 @@ static void put_data(struct mirror *m, const uint8_t *data, uint64_t off, uint64
 static void sync_range(struct mirror *m, uint64_t off, uint64_t len, unsigned flags)
 {
 	if (sync_file_range(m->to.fd, (off_t)(m->to.offset + off), (off_t)len, flags))
-		mirror_fail(m, "failed", "cannot write %s: %s", m->place.path, strerror(errno));
+		mirror_fail(m, ERROR_FAILED, "cannot write %s: %s", m->place.path, strerror(errno));
 }
 
 /*
@@ -255,7 +255,7 @@ static void start_read(struct mirror *m, struct mirror_piece *p)
 
 	p->data = p->data ?: aligned_alloc(BUFFER_ALIGN, IO_UNIT_MAX);
 	if (!p->data) {
-		mirror_fail(m, "internal", "out of memory");
+		mirror_fail(m, ERROR_INTERNAL, "out of memory");
 		return;
 	}
 	p->mirror = m;
@@ -443,7 +443,7 @@ void mirror_run(struct mirror *m)
 	err = job_spawn(JOB_SNAPSHOT, run_copy, m);
 	if (!err)
 		return;
-	mirror_fail(m, "internal", "no thread for the copy: %s", strerror(-err));
+	mirror_fail(m, ERROR_INTERNAL, "no thread for the copy: %s", strerror(-err));
 	run_copy(m);
 }
 
@@ -478,6 +478,6 @@ uint64_t mirror_stalled_ms(const struct mirror *m)
 void mirror_check_hang(struct mirror *m)
 {
 	if (mirror_stalled_ms(m) >= MIRROR_COPY_HUNG_MS)
-		mirror_fail(m, "failed", "%s has not responded for %d s", m->place.path,
+		mirror_fail(m, ERROR_FAILED, "%s has not responded for %d s", m->place.path,
 			    MIRROR_COPY_HUNG_MS / 1000);
 }

@@ -143,7 +143,7 @@ static uint64_t announce_change(struct mirror *m, const struct mirror_io *f)
 	end = min_u64(end, m->reached);
 	pthread_mutex_unlock(&m->lock);
 	if (!noted)
-		mirror_fail(m, "internal", "out of memory");
+		mirror_fail(m, ERROR_INTERNAL, "out of memory");
 	return end;
 }
 
@@ -197,7 +197,7 @@ static void watch_repeat(struct timer *t)
 		timer_arm(t, due - now);
 		return;
 	}
-	mirror_fail(f->mirror, "failed", "%s has not completed a write within %d s",
+	mirror_fail(f->mirror, ERROR_FAILED, "%s has not completed a write within %d s",
 		    f->mirror->place.path, MIRROR_HUNG_MS / 1000);
 	f->given_up = true;
 	answer_change(f);
@@ -218,9 +218,9 @@ static void start_repeat(struct mirror_io *f)
 static void give_up(struct mirror_io *f, int err)
 {
 	if (err == -ENOMEM)
-		mirror_fail(f->mirror, "internal", "out of memory");
+		mirror_fail(f->mirror, ERROR_INTERNAL, "out of memory");
 	else
-		mirror_fail(f->mirror, "backend", "cannot read the old storage: %s",
+		mirror_fail(f->mirror, ERROR_BACKEND, "cannot read the old storage: %s",
 			    strerror(-err));
 	answer_change(f);
 }
@@ -266,7 +266,7 @@ static void change_done(struct io_req *io)
 	assert(io->op == IO_WRITE || io->op == IO_DISCARD || io->op == IO_ZERO);
 	lu_cmd_drive_ended(f->up, io->result);
 	if (io->off + io->len > m->size)
-		mirror_fail(m, "failed", "the LUN has grown meanwhile");
+		mirror_fail(m, ERROR_FAILED, "the LUN has grown meanwhile");
 	f->off = io->off;
 	if (m->failed || io->off >= m->probed) {
 		answer_change(f);

@@ -76,7 +76,7 @@ void mirror_open_copy(struct mirror *m)
 
 	err = obstacle || m->to.device || m->resumed ? 0 : empty_file(m);
 	if (obstacle || err) {
-		mirror_fail(m, "failed", "cannot copy to %s: %s", m->place.path,
+		mirror_fail(m, ERROR_FAILED, "cannot copy to %s: %s", m->place.path,
 			    obstacle ?: strerror(-err));
 		return;
 	}

@@ -95,7 +95,7 @@ struct mirror {
 /* ---- mirror_store.c -------------------------------------------------------------------------- */
 
 /* Ends the mirror, unless it has ended. code: as in struct error. Any thread. */
-void mirror_fail(struct mirror *m, const char *code, const char *fmt, ...)
+void mirror_fail(struct mirror *m, enum error_code code, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 /* These end the mirror after an error. data NULL: zeroes. */
 void mirror_write(struct mirror *m, const void *data, uint64_t off, uint64_t len);

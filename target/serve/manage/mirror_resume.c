@@ -100,7 +100,7 @@ void mirror_resume(struct lu *lu, const char *path, const struct move_note *n)
 	m->reached = m->probed = n->copied;
 	pthread_mutex_unlock(&m->lock);
 	if (has_changed(lu, path, n))
-		mirror_fail(m, "failed", "the disk was changed while the daemon was stopped");
+		mirror_fail(m, ERROR_FAILED, "the disk was changed while the daemon was stopped");
 	pthread_mutex_lock(&m->lu_lock);
 	mirror_insert_filter(m);
 	pthread_mutex_unlock(&m->lu_lock);

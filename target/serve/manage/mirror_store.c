@@ -47,7 +47,7 @@ void mirror_put(struct mirror *m)
 		mirror_free(m);
 }
 
-void mirror_fail(struct mirror *m, const char *code, const char *fmt, ...)
+void mirror_fail(struct mirror *m, enum error_code code, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -66,7 +66,7 @@ void mirror_fail(struct mirror *m, const char *code, const char *fmt, ...)
 
 static void write_failed(struct mirror *m, int err)
 {
-	mirror_fail(m, "failed", "cannot write %s: %s", m->place.path, strerror(-err));
+	mirror_fail(m, ERROR_FAILED, "cannot write %s: %s", m->place.path, strerror(-err));
 }
 
 void mirror_write(struct mirror *m, const void *data, uint64_t off, uint64_t len)

@@ -49,7 +49,7 @@ void opening_log(const struct opening *o)
 	log_info("event=lun target=%s lun=%u name=%s type=%s size=%llu block=%u home=%u %s%s",
 		 o->node->name, o->l->lun, o->l->name, lu->id.witness ? "witness" : "data",
 		 (unsigned long long)backend_caps(o->be)->size, o->l->block_size,
-		 reactor_index(lu->home), o->be->about, o->img.failed ? " state=failed" : "");
+		 reactor_index(lu->home), o->be->about.text, o->img.failed ? " state=failed" : "");
 }
 
 static void caps_told(struct lu_change *c)

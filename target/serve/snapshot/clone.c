@@ -20,7 +20,7 @@
 
 static int exists(struct error *e, const char *path)
 {
-	return error_set(e, -EEXIST, "exists", "choose another name, or remove the file",
+	return error_set(e, -EEXIST, ERROR_EXISTS, "choose another name, or remove the file",
 			 "%s exists already", path);
 }
 

@@ -37,7 +37,7 @@ struct draft {
 
 static int closed(const struct snapshot_member *m, struct error *e)
 {
-	return error_set(e, -ECANCELED, "failed", NULL, "LUN %s was closed", m->config->name);
+	return error_set(e, -ECANCELED, ERROR_FAILED, NULL, "LUN %s was closed", m->config->name);
 }
 
 /* ---- flushes, before the `create` command ---------------------------------------------------- */
@@ -104,7 +104,7 @@ static int flush_wait(struct snapshot_member *m, uint64_t until_ms, struct error
 		if (m->job->cancel)
 			return closed(m, e);
 		if (reactor_now_ms() >= until_ms)
-			return error_set(e, -ETIMEDOUT, "failed", NULL,
+			return error_set(e, -ETIMEDOUT, ERROR_FAILED, NULL,
 					 "the flush of LUN %s did not end in time",
 					 m->config->name);
 	}
@@ -174,7 +174,7 @@ static int check_space(struct snapshot_member *m, uint64_t *floor, struct error 
 	if (m->info.method == SNAPSHOT_TEMPORARY && m->job->rq.scheduled)
 		reserve = *floor = reserve / 10;
 	if (avail < reserve)
-		return error_set(e, -ENOSPC, "refused", hint,
+		return error_set(e, -ENOSPC, ERROR_REFUSED, hint,
 				 "%s has %s free, which is below the reserve of %s", dir,
 				 size_text(avail, a, sizeof(a)), size_text(reserve, b, sizeof(b)));
 	if (m->info.method != SNAPSHOT_COPY)
@@ -186,7 +186,7 @@ static int check_space(struct snapshot_member *m, uint64_t *floor, struct error 
 	bytes += need[m->index].bytes;
 	if (bytes <= avail - reserve)
 		return 0;
-	return error_set(e, -ENOSPC, "refused",
+	return error_set(e, -ENOSPC, ERROR_REFUSED,
 			 "a temporary snapshot needs space only for data that is overwritten",
 			 "a full copy takes %s, but %s has %s free and a reserve of %s",
 			 size_text(bytes, c, sizeof(c)), dir, size_text(avail, a, sizeof(a)),
@@ -264,7 +264,7 @@ static int end_old_temporary(struct snapshot_member *m, struct error *e)
 		return 0;
 	capture_status(t->capture, &status);
 	if (status.state != CAPTURE_BROKEN || t->refs > 2)
-		err = error_set(e, -EBUSY, "refused", "delete that one first",
+		err = error_set(e, -EBUSY, ERROR_REFUSED, "delete that one first",
 				"LUN %s has a temporary snapshot already", m->config->name);
 	else if (!m->job->rq.dry_run)
 		chain_end_temporary(m->set, t->id);
@@ -319,7 +319,7 @@ int local_prepare(struct snapshot_member *m, struct error *e)
 		o.reflink = capture_prepare(s->lu->be, d->fd);
 	/* The command would take another disk, to which the changed blocks do not apply. */
 	if (m->info.method == SNAPSHOT_COMMAND && !chain_store_is_at_path(s))
-		err = error_set(e, -ESTALE, "refused", "'holdfast status' says what to do",
+		err = error_set(e, -ESTALE, ERROR_REFUSED, "'holdfast status' says what to do",
 				"%s is no longer the disk that LUN %s serves", s->l->path,
 				s->l->name);
 	snapshot_set_leave(s);
@@ -376,7 +376,7 @@ static int run_create(struct snapshot_member *m, unsigned timeout_ms, struct err
 	d->made = !err || err == -ETIMEDOUT || err == -ECANCELED;
 	d->n.r.data_offset = m->config->data_offset;
 	if (err)
-		e->code = "failed";
+		e->code = ERROR_FAILED;
 	else if (command.output[0] == '/')
 		memcpy(d->n.r.text, command.output, sizeof(d->n.r.text));
 	return err;
@@ -395,7 +395,7 @@ int local_instant_wait(struct snapshot_member *m, struct error *e)
 		return err;
 	now_ms = reactor_now_ms();
 	if (now_ms >= until_ms)
-		return error_set(e, -ETIMEDOUT, "failed", NULL,
+		return error_set(e, -ETIMEDOUT, ERROR_FAILED, NULL,
 				 "snapshots.max_pause had passed before the command for LUN %s",
 				 m->config->name);
 	m->info.size = __atomic_load_n(&backend_caps(m->set->lu->be)->size, __ATOMIC_RELAXED);
@@ -430,8 +430,9 @@ static int check_capture(struct snapshot_member *m, struct error *e)
 	}
 	if (status.state != CAPTURE_BROKEN)
 		return 0;
-	return error_set(e, status.error, "failed", NULL, "the snapshot of LUN %s broke: %s (%s)",
-			 m->config->name, status.reason, strerror(-status.error));
+	return error_set(e, status.error, ERROR_FAILED, NULL,
+			 "the snapshot of LUN %s broke: %s (%s)", m->config->name, status.reason,
+			 strerror(-status.error));
 }
 
 int local_work(struct snapshot_member *m, struct error *e)

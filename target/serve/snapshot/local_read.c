@@ -196,12 +196,12 @@ static int open_file(struct local_reader *l, struct error *e)
 	if (err)
 		return snapshot_store_error(e, err, info->path);
 	if (l->store.size < info->size)
-		return error_set(e, -EBADMSG, "failed", NULL,
+		return error_set(e, -EBADMSG, ERROR_FAILED, NULL,
 				 "%s has %lld bytes, but the snapshot had %llu", info->path,
 				 (long long)l->store.size, (unsigned long long)info->size);
 	/* Root can write to it, as by mounting it. No later increment would undo that in a copy. */
 	if (l->mtime && !fstat(l->store.fd, &st) && st.st_mtime != l->mtime)
-		return error_set(e, -EBADMSG, "failed", NULL,
+		return error_set(e, -EBADMSG, ERROR_FAILED, NULL,
 				 "%s was modified after the snapshot was taken. If its data is "
 				 "unchanged, restore its time with 'touch -d @%lld'",
 				 info->path, l->mtime);
@@ -222,12 +222,12 @@ static int look_up(struct snapshot_set *s, const char *name, const char *since,
 		return snapshot_not_found(s, n ? since : name, e);
 	local_describe(c, n, l->temporary, &r->info);
 	if (r->info.state == SNAPSHOT_BOOKMARK)
-		return error_set(e, -ENODATA, "refused", NULL,
+		return error_set(e, -ENODATA, ERROR_REFUSED, NULL,
 				 "%s@%s is a bookmark: it has no data, and can only be the base "
 				 "of an increment",
 				 s->l->name, name);
 	if (r->info.method == SNAPSHOT_COMMAND && !r->info.path[0])
-		return error_set(e, -ENODATA, "refused",
+		return error_set(e, -ENODATA, ERROR_REFUSED,
 				 "let snapshots.create print the snapshot's device last",
 				 "it is not known where the data of %s@%s is", s->l->name, name);
 	if (r->info.method != SNAPSHOT_COMMAND)
@@ -235,7 +235,7 @@ static int look_up(struct snapshot_set *s, const char *name, const char *since,
 	if (!base)
 		return 0;
 	if (base >= n)
-		return error_set(e, -EINVAL, "bad_request", NULL,
+		return error_set(e, -EINVAL, ERROR_BAD_REQUEST, NULL,
 				 "the base of an increment must be older: %s is not older than %s",
 				 since, name);
 	r->full_reason = catalog_changes(c, base, n, &l->changes);

@@ -113,16 +113,16 @@ static int remove_selected(struct snapshot_job *j, const struct rbd_view *v,
 	int err = rbd_view_rollback_pending(v, snap);
 
 	if (err > 0)
-		return error_set(e, -EBUSY, "refused", "run the rollback again first",
+		return error_set(e, -EBUSY, ERROR_REFUSED, "run the rollback again first",
 				 "the rollback to snapshot %s@%s has not ended", s->l->name,
 				 snap->name);
 	err = err ? err : rbd_view_check_unused(v, why, sizeof(why));
 	if (err == -ETXTBSY)
-		return error_set(e, -EBUSY, "refused",
+		return error_set(e, -EBUSY, ERROR_REFUSED,
 				 "remove or flatten any clones, and run 'rbd snap unprotect'",
 				 "snapshot %s@%s is protected", s->l->name, snap->name);
 	if (*why)
-		return error_set(e, err, "refused",
+		return error_set(e, err, ERROR_REFUSED,
 				 "remove its clones ('holdfast lun remove' and 'rbd rm'), or "
 				 "make them independent with 'rbd flatten'",
 				 "snapshot %s@%s is in use: %s", s->l->name, snap->name, why);
@@ -155,10 +155,10 @@ static int clone_selected(struct snapshot_job *j, const struct rbd_view *v,
 		       snapshot_random(), name);
 	err = rbd_view_clone(v, name, temporary, j->rq.dry_run);
 	if (err == -EEXIST)
-		return error_set(e, err, "exists", "choose another name",
+		return error_set(e, err, ERROR_EXISTS, "choose another name",
 				 "the image %s/%s exists already", s->l->pool, name);
 	if (err == -ENOSYS)
-		return error_set(e, err, "refused", "copy the snapshot with 'rbd cp'",
+		return error_set(e, err, ERROR_REFUSED, "copy the snapshot with 'rbd cp'",
 				 "the image %s/%s lacks the feature 'layering'", s->l->pool,
 				 s->l->image);
 	if (err)
@@ -243,7 +243,7 @@ static int check_size(const struct snapshot_set *s, const struct rbd_view *v,
 		return rbd_set_error(s, "roll back to", snap->name, err, e);
 	if (snap->size <= size)
 		return 0;
-	return error_set(e, -EINVAL, "refused",
+	return error_set(e, -EINVAL, ERROR_REFUSED,
 			 "remove the LUN's key 'size', or clone the snapshot",
 			 "LUN %s has %" PRIu64 " bytes, but the snapshot has %" PRIu64, s->l->name,
 			 size, snap->size);
@@ -316,7 +316,7 @@ static int check_restore(struct snapshot_job *j, bool *missing, bool *intact, st
 	if (*intact && !j->rq.overwrite)
 		return snapshot_store_exists(s->l->image, e);
 	if (*missing && rbd_set_store(s).image_id[0])
-		return error_set(e, err, "refused",
+		return error_set(e, err, ERROR_REFUSED,
 				 "if it is lost, run 'holdfast cluster redefine' for this LUN, "
 				 "and repeat the restore",
 				 "the image that the gateways served as LUN %s does not exist",
@@ -344,7 +344,7 @@ static int job_restore(struct snapshot_job *j, struct snapshot_reader *r, struct
 		err = image_restore(image, j->rq.name, r->info.size, restore_all,
 				    &(struct rbd_restore){ j, r });
 		if (err)
-			error_set(e, err, "failed", snapshot_unfinished_hint(j),
+			error_set(e, err, ERROR_FAILED, snapshot_unfinished_hint(j),
 				  "cannot restore the image %s: %s", s->l->image, strerror(-err));
 	}
 	if (image)

@@ -42,7 +42,7 @@ static int check_space(const struct restore *t, struct error *e)
 	snapshot_config_free(l);
 	if (!low)
 		return 0;
-	return error_set(e, -ENOSPC, "refused", "free some space, or lower snapshots.reserve",
+	return error_set(e, -ENOSPC, ERROR_REFUSED, "free some space, or lower snapshots.reserve",
 			 "%s would leave less than the reserve of free space", t->name);
 }
 

@@ -26,25 +26,26 @@ static CDS_LIST_HEAD(sets); /* the closed ones first */
 
 int snapshot_no_memory(struct error *e)
 {
-	return error_set(e, -ENOMEM, "internal", NULL, "out of memory");
+	return error_set(e, -ENOMEM, ERROR_INTERNAL, NULL, "out of memory");
 }
 
 int snapshot_not_found(const struct snapshot_set *s, const char *name, struct error *e)
 {
-	return error_set(e, -ENOENT, "not_found", "'holdfast snapshot list' shows them",
+	return error_set(e, -ENOENT, ERROR_NOT_FOUND, "'holdfast snapshot list' shows them",
 			 "LUN %s has no snapshot %s", s->l->name, name);
 }
 
 int snapshot_store_exists(const char *store, struct error *e)
 {
-	return error_set(e, -EEXIST, "needs_force",
+	return error_set(e, -EEXIST, ERROR_NEEDS_FORCE,
 			 "overwrite it (--force), or restore to a new LUN",
 			 "%s exists, and the restore would replace its data", store);
 }
 
 int snapshot_store_error(struct error *e, int err, const char *path)
 {
-	return error_set(e, err, "failed", NULL, "cannot open %s: %s", path, store_error_text(err));
+	return error_set(e, err, ERROR_FAILED, NULL, "cannot open %s: %s", path,
+			 store_error_text(err));
 }
 
 int snapshot_name_check(const char *name, struct error *e)
@@ -56,7 +57,7 @@ int snapshot_name_check(const char *name, struct error *e)
 	if (len && len <= SNAPSHOT_NAME_MAX && strspn(name, allowed) == len &&
 	    !strchr("._-", name[0]))
 		return 0;
-	return error_set(e, -EINVAL, "bad_request", NULL,
+	return error_set(e, -EINVAL, ERROR_BAD_REQUEST, NULL,
 			 "a snapshot's name has 1 to %d letters, digits, '.', '_' or '-', and "
 			 "begins with a letter or digit",
 			 SNAPSHOT_NAME_MAX);
@@ -216,7 +217,7 @@ bool snapshot_set_is_incomplete(const struct snapshot_set *s)
 
 int snapshot_incomplete(const struct snapshot_set *s, struct error *e)
 {
-	return error_set(e, -EINPROGRESS, "refused",
+	return error_set(e, -EINPROGRESS, ERROR_REFUSED,
 			 "wait until it has all its data ('holdfast job list' shows the progress)",
 			 "LUN %s is still being restored", s->l->name);
 }
@@ -467,18 +468,19 @@ void snapshot_set_count(struct snapshot_set *s, const struct snapshot_info *all,
 static int check_open(const struct snapshot_set *s, struct error *e)
 {
 	if (!s->provider)
-		return error_set(e, -EOPNOTSUPP, "refused", NULL,
+		return error_set(e, -EOPNOTSUPP, ERROR_REFUSED, NULL,
 				 "%s is %s, which cannot have snapshots", s->l->name,
 				 s->l->type == LUN_WITNESS ? "a witness"
 				 : s->l->version	   ? "a temporary LUN"
 							   : "a zoned disk");
 	if (s->state == SNAPSHOT_SET_NEW && !s->provider->remote)
-		return error_set(e, -EAGAIN, "refused",
+		return error_set(e, -EAGAIN, ERROR_REFUSED,
 				 "'holdfast status' says why. Snapshots of a LUN that cannot be "
 				 "opened are available while it is offline",
 				 "LUN %s is not open on this server", s->l->name);
 	if (s->state == SNAPSHOT_SET_CLOSED)
-		return error_set(e, -ESHUTDOWN, "refused", NULL, "LUN %s was closed", s->l->name);
+		return error_set(e, -ESHUTDOWN, ERROR_REFUSED, NULL, "LUN %s was closed",
+				 s->l->name);
 	return 0;
 }
 
@@ -544,7 +546,7 @@ int snapshot_pin_add(struct snapshot_set *s, struct snapshot_pin *pin, const cha
 		return err;
 	cds_list_for_each_entry(other, &s->pins, link)
 		if (!strcmp(other->name, name) && (exclusive || other->exclusive))
-			return error_set(e, -EBUSY, "refused", "wait until that has ended",
+			return error_set(e, -EBUSY, ERROR_REFUSED, "wait until that has ended",
 					 "snapshot %s@%s is being %s", s->l->name, name,
 					 other->exclusive ? "created or deleted"
 							  : "sent, cloned or rolled back to");
