@@ -509,7 +509,8 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 *backup list* [_BACKUP_ [_LUN_]]
 	Lists the jobs, or the versions. A version is *ok*, *damaged*, or *held*: exempt from
 	retention. DATA is what is not zeroes, and STORED the size of its file. A local directory can
-	also be listed without a daemon.
+	also be listed without a daemon. In the JSON output, *expiring* is true if the *keep* rules
+	would no longer keep the version after a run at this time.
 
 *backup verify* _BACKUP_ [_LUN_[@_VERSION_]]
 	Reads all blocks on the destination, and exits with 1 if a version is damaged.
@@ -1450,7 +1451,8 @@ its result (*holdfast-control*(7)) or, if it fails, this line:
 
 *message*, *advice* (or null) and *details* (a list of lines) are for people, and may change; standard
 error has them as text. *field* is null, or the input at fault: a key (auth.secret), an option
-(--disk), or an argument in lower case (lun, size; name for a new name). If a change was applied but
+(--disk), or an argument in lower case (lun, size; name for a new name). *cancelled* is present if
+*job cancel* has ended the command's job. If a change was applied but
 has not taken full effect, *error* is a member of its result instead.
 
 With *--json=lines*, each object is one line, and these can come before or after the result:

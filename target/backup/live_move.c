@@ -75,7 +75,7 @@ static int run_move(struct snapshot_job *j, struct error *e)
 	if (state != MIRROR_FAILED && !j->withdrawn)
 		return suspend_move(m, e);
 	if (j->withdrawn)
-		error_set(e, 0, ERROR_FAILED, NULL, "the job was cancelled");
+		error_set(e, 0, ERROR_CANCELLED, NULL, "the job was cancelled");
 	while (mirror_stop(m) && !daemon_stops())
 		sleep(STOP_AGAIN_S);
 	mirror_run(m); /* for the removal of the copy */

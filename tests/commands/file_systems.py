@@ -66,6 +66,18 @@ class Xfs(Stopped):
         self.is_refused(ADVICE, *self.elsewhere())
         self.remount()
 
+    def test_a_failed_flush_offers_no_repair_before_the_remount(self):
+        def problem():
+            return next((each for each in self.request(cmd="problem list")["problems"] if each["kind"] == "lun_failed"), {})
+        session = self.login("a")
+        self.does(session, "second", "fill", 8, 512, 2)
+        self.fail_log_write()
+        self.ask(session, "second", "35" + "00" * 9)
+        soon(lambda: "mount it again" in problem().get("action", ""))
+        self.assertIsNone(problem()["repair"])
+        session.s.close()
+        self.remount()
+
     def test_force_after_a_restart(self):
         self.fail_log_write()
         self.daemon.kill()

@@ -49,7 +49,7 @@ class Server(CommandTest):
         self.text("lun", "rename", "csv1", "sql")
         self.assertIn("/data/csv1-2.img\n", self.text("lun", "add", "data", "csv1", "size=1M"))
         self.text("lun", "remove", "--force", "csv1")
-        self.assertIn("csv1-2.img, which exists", self.text("lun", "add", "data", "csv1", "size=1M"))
+        self.assertIn("csv1-2.img exists already", self.text("lun", "add", "data", "csv1", "size=1M"))
 
     def test_4kn_device(self):
         self.need_mounts()

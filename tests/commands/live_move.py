@@ -308,6 +308,14 @@ class Files(LiveTest):
             self.assertIn("second: the job was cancelled", self.finish(command, 1))
         self.assert_unmoved()
 
+    def test_only_a_cancelled_move_is_marked_so(self):
+        command = self.start_and_hold("--json", self.moved)
+        threading.Timer(.2, (self.dir / "hold").unlink).start()
+        self.text("job", "cancel", str(self.jobs()[0]["job"]))
+        self.assertIs(json.loads(command.communicate(timeout=HANG_S)[0])["error"]["cancelled"], True)
+        self.text("lun", "set", "second", f"filters=fault:op=read,off={M},len=512")
+        self.assertNotIn("cancelled", self.start(self.moved)["error"])
+
     def test_the_command_is_interrupted(self):
         with self.writing():
             command = self.start_and_hold(self.moved)

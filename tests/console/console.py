@@ -123,6 +123,11 @@ class Console(Browser):
         self.sees(f"{title}: done")
         self.js("ui.all('.pf-m-toast .pf-v6-c-alert__action button').forEach(button => button.click())")
 
+    def in_view(self, *selectors):
+        """The first element of each is neither scrolled out of view nor covered."""
+        for selector in selectors:
+            self.wait(ui("inView", selector))
+
     def frame_id(self):
         frames = (child["frame"] for child in self.call("Page.getFrameTree")["frameTree"]["childFrames"])
         return next(frame["id"] for frame in frames if "/holdfast/" in frame["url"])

@@ -65,6 +65,11 @@ window.ui = {
 		const help = input.ownerDocument.getElementById(input.getAttribute("aria-describedby"));
 		return input.getAttribute("aria-invalid") === "true" ? help.innerText : "";
 	},
+	inView(selector) {
+		const [element] = this.all(selector), box = element?.getBoundingClientRect();
+		const isAt = y => element.contains(element.ownerDocument.elementFromPoint(box.left + box.width / 2, y));
+		return Boolean(element) && isAt(box.top + 2) && isAt(box.bottom - 2);
+	},
 	overflows() {
 		return this.all("html, section, [role=dialog] > *").some(e => e.scrollWidth > e.clientWidth + 1);
 	},

@@ -54,9 +54,11 @@ class TemporaryDisks(OutcomeTest):
         host.tell("address", address)
         self.assertRegex(host.tell("login", target, f"{IQN}:aid", user, secret_in(script)), "^open")
         self.assertEqual(host.read(0, {"lun": 0}), 1)
+        ui.click("Hosts")
+        ui.sees("Connected to sql-backup", "aid")
         host.close()
         soon(lambda: holdfast("status")["sessions"] == 2)
-        ui.click("Hosts")
+        ui.sees("Not connected", "aid")
         ui.click("Download script", "aid")
         ui.sees("It connects the host to sql-backup, until the next boot.")
         ui.click("Cancel")
@@ -122,6 +124,17 @@ class Hosts(OutcomeTest):
         ui.apply("Clear")
         ui.sees("No reservations")
 
+    def test_a_plain_preempt_is_a_fence(self):
+        holdfast("host", "add", f"c={IQN}:c")
+        b, c = self.connect("b"), self.connect("c")
+        c.does("register", 0, SQL, 1)
+        b.does("register", 0, SQL, 2)
+        c.does("reserve", 0, SQL, 1, 5)
+        b.does("take", 0, SQL, 2, 1)
+        self.assertEqual([each["abort"] for each in holdfast("status")["preempted"]], [False])
+        self.ui.sees("b fenced c at", "Health")
+        self.ui.sees("Fenced", "c")
+
     def test_a_host_keeps_its_other_path(self):
         ui = self.ui
         holdfast("portal", "add", f"{NETWORKS[1]}/24")
@@ -162,6 +175,51 @@ class Restores(OutcomeTest):
             self.assertRegex(ui.text(), f"(?s){AGE}, so the disk loses all later writes.*goes offline for a")
             ui.click("Cancel")
 
+    def test_a_renamed_disk_is_restored_in_place(self):
+        ui, host = self.ui, self.connect("b")
+        host.write(0, SQL, 1)
+        self.back_up("sql")
+        host.write(0, SQL, 2)
+        holdfast("backup", "remove", "job")
+        holdfast("lun", "rename", "sql", "db")
+        ui.click("Backups")
+        ui.click("Open a destination")
+        ui.fill({"Destination": "/mnt/outcomes"})
+        ui.apply("Open")
+        ui.menu("Restore in place", "sql")
+        ui.review({})
+        ui.sees("replaces all data of db")
+        ui.sees("udevadm settle")
+        ui.in_view("#change-outcome .pf-v6-c-alert__title", "#change-consent input")
+        ui.look("restore-renamed")
+        ui.confirm("Restore", "db")
+        ui.click("Restore")
+        ui.sees("Each host must attach the disk anew")
+        self.assertEqual(host.read(0, SQL), 1)
+
+    def test_a_run_names_the_versions_that_expire(self):
+        self.back_up("sql")
+        self.visit("backups/job")
+        for keep, text in (2, "No version expires"), (1, "These versions then expire, and are deleted: sql of"):
+            holdfast("backup", "set", "job", f"keep_last={keep}", "keep_daily=0", "keep_weekly=0")
+            self.ui.click("Run now")
+            self.ui.sees(text)
+            self.ui.click("Cancel")
+
+    def test_a_disk_that_is_served_early(self):
+        ui = self.ui
+        self.connect("b").write(0, SQL, 1)
+        self.back_up("sql")
+        [image] = ROOT.glob("mnt/outcomes/sql/*.qcow2")
+        image.write_bytes(image.read_bytes().replace(b"\1" * 512, b"\7" * 512))  # so the restore cannot end
+        in_root("sh", "-c", "! holdfast backup restore --force --online --no-snapshot --serve-early job sql")
+        self.visit("disks/sql")
+        ui.sees("the disk needs its backup", "sql")
+        ui.sees("Only disks on slow drives", "sql")
+        ui.sees("Restoring sql", "Running jobs")
+        self.assertNotIn("Stop", ui.text("Running jobs"))
+        ui.look("served-early")
+
     def test_the_review_of_a_move_from_a_backup(self):
         ui = self.ui
         self.back_up("vms")
@@ -172,6 +230,29 @@ class Restores(OutcomeTest):
         self.assertRegex(ui.text(), f"(?s)goes offline for a.*the backup of .*{AGE}.*All later writes are lost.*being written by a")
         self.assertFalse(ui.can_click("Move"))
         ui.look("move-in-use")
+
+
+class OldData(OutcomeTest):
+    def test_warnings_name_it(self):
+        ui = self.ui
+        drives = Drives(self, ROOT, ROOT / "usr/bin", 2)
+        drives.mount("sys", "--bind", "-o", "ro", "/sys")
+        run("mkfs.ext4", "-q", drives.paths[0])
+        holdfast("lun", "remove", "--force", "sql")
+        ui.click("Disks")
+        ui.click("Add disk")
+        ui.sees("Existing device")
+        ui.js("ui.all('label').find(label => label.innerText.includes('Existing device')).click()")
+        ui.review({"Name": "new", "Path": drives.paths[0], "Data on a device": "Erase it"})
+        ui.wait("ui.all('#change-outcome .pf-m-warning').some(alert => /erased, although .*ext4/.test(alert.innerText))")
+        ui.fill({"Path": drives.paths[1]})
+        self.assertEqual(ui.js("ui.input('Data on a device').value"), "")
+        ui.click("Cancel")
+        ui.click("Add disk")
+        ui.sees("System disk")
+        ui.js("ui.all('label').find(label => label.innerText.includes('System disk')).click()")
+        ui.review({"Name": "sql", "Size": "64M"})
+        ui.wait("ui.all('#change-outcome .pf-m-warning').some(alert => /sql.img exists already/.test(alert.innerText))")
 
 
 class Moves(OutcomeTest):
@@ -196,7 +277,12 @@ class Moves(OutcomeTest):
         ui.look("move-review")
         ui.click("Move")
         ui.sees(" of 1 GiB")
+        ui.in_view("[role=dialog] [role=progressbar]")
         ui.click("Continue in the background")
+        ui.menu("Move to new storage", "sql")
+        ui.sees("New storage for sql")
+        self.assertNotRegex(ui.text(), "unfinished|New storage for vms")
+        ui.click("Cancel")
         ui.sees("Moving vms to new storage", "Running jobs")
         ui.sees(" of 1 GiB", "Running jobs")
         ui.look("move-running")
@@ -206,13 +292,15 @@ class Moves(OutcomeTest):
         ui.sees("is cancelled, but still waits")  # for the read that hangs
         hold.unlink()
         ui.click("Cancel")
-        ui.sees("was cancelled")
+        ui.sees("Move disks to new storage: stopped")
+        self.assertNotRegex(ui.text(), "failed|repeat")
         ui.loses("Running jobs")
         ui.look("move-stopped")
         self.assertEqual([lun("vms")[key] for key in ("state", "backing_store")], ["ready", "/srv/holdfast/vms.img"])
         self.review_move("vms", "Another", **{"Directory or device": "/srv/new"})
         ui.click("Move")
         ui.sees("Hosts need no step")
+        ui.sees("stay until you delete them: /srv/holdfast/vms.img")
         self.assertEqual(lun("vms")["backing_store"], "/srv/new/vms.img")
 
     def test_restores_after_all_disks_have_left_the_old_drive(self):
@@ -225,9 +313,11 @@ class Moves(OutcomeTest):
         host.write(0, SQL, 1)
         self.back_up("sql")
         host.write(0, SQL, 2)
-        for disk in "sql", "vms", "quorum":
-            self.review_move(disk, "File system /media/new")
-            ui.apply("Move")
+        self.review_move("sql", "File system /media/new", **{"Also move the other disks in /srv/holdfast": True})
+        ui.in_view("#change-outcome .pf-v6-c-alert__title", "#change-consent input")
+        ui.look("move-all")
+        ui.apply("Move")
+        self.assertEqual([lun(disk)["backing_store"].split("/")[1] for disk in ("sql", "vms", "quorum")], ["media"] * 3)
         in_root("sh", "-c", "rm -r /srv/holdfast; touch /srv/holdfast")
         self.visit("backups/job")
         ui.click("Restore as new disk", "sql")

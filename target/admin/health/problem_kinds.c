@@ -241,6 +241,14 @@ const struct problem_row problem_rows[PROBLEM_KINDS] = {
 	  .repair = "holdfast lun recover %s",
 	  .stage_of = PROBLEM_LUN_IO_ERRORS, .rank = 1,
 	  .at_once = true },
+	[PROBLEM_LUN_FAILED_FILE_SYSTEM] = { "lun_failed/file_system", PART_TROUBLES,
+	  "Cached data of %s could not be written, and its file system has stopped",
+	  NULL,
+	  "Check the kernel log for the cause. If the drive works, take all disks on the file "
+	  "system offline, unmount it, mount it again, and bring the disks online. Then return "
+	  "this disk to service, and check the data on the hosts. If the drive is failing, move "
+	  "the disks to new storage instead, without restarting the server.",
+	  { { "return the disk to service afterwards", "holdfast lun recover %s" }, CMD_REPLACE } },
 	[PROBLEM_LUN_FILE_SYSTEM_FAILED] = { "lun_file_system_failed", PART_TROUBLES,
 	  "The file system of %s has shut down, turned read-only or lost its drive",
 	  "Hosts get errors when they use the disk.",

@@ -31,6 +31,7 @@ enum where {
 	MOVING = 64,	 /* its disk is being copied to new storage */
 	TEMPORARY = 128, /* it serves a version of a backup */
 	RESTORED = 256,	 /* its data was replaced while it was offline */
+	STOPPED = 512,	 /* TROUBLE_FILE_SYSTEM, without whose end no repair can work */
 };
 
 /* One name for both, as programs know it. */
@@ -164,6 +165,10 @@ static const struct row {
 	    "its file or device is smaller than the capacity reported to hosts, so I/O beyond its "
 	    "end fails",
 	    PROBLEM_LUN_SHRUNK, false, false, "critical" } },
+	{ IS_FAILED,
+	  { "failed", "cached data could not be written to its backing store, so writes fail",
+	    PROBLEM_LUN_FAILED_FILE_SYSTEM, false, false, "critical" },
+	  STOPPED },
 	{ IS_FAILED,
 	  { "failed", "cached data could not be written to its backing store, so writes fail",
 	    PROBLEM_LUN_FAILED, false, false, "critical" } },
@@ -319,7 +324,7 @@ static unsigned where_is(const struct lu *lu)
 	if (lu->share)
 		return cloning | gateways;
 	if (!l || !l->image)
-		return cloning;
+		return cloning | (trouble_is_set(lu->be, TROUBLE_FILE_SYSTEM) ? STOPPED : ANYWHERE);
 	return cloning | (cluster_on() ? gateways : ceph);
 }
 

@@ -11,6 +11,7 @@ static const char *const code_names[] = {
 	[ERROR_EXISTS] = "exists",	     [ERROR_CONFLICT] = "conflict",
 	[ERROR_NEEDS_FORCE] = "needs_force", [ERROR_BACKEND] = "backend",
 	[ERROR_TIMEOUT] = "timeout",	     [ERROR_INTERNAL] = "internal",
+	[ERROR_CANCELLED] = "failed",
 };
 
 const char *error_code_name(enum error_code code)

@@ -19,6 +19,7 @@ enum error_code {
 	ERROR_BACKEND,
 	ERROR_TIMEOUT,
 	ERROR_INTERNAL,
+	ERROR_CANCELLED, /* by the administrator; its name is that of ERROR_FAILED */
 };
 
 struct error {

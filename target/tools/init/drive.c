@@ -83,6 +83,7 @@ static bool keeps_contents(const struct config_lun *l, const struct config *c,
 bool drive_plan(const struct config_lun *l, const struct config *c, enum drive_choice choice,
 		struct drive_plan *plan, struct txn_error *e)
 {
+	struct device_verdict v;
 	uint64_t found, offset;
 	struct look f;
 
@@ -103,6 +104,8 @@ bool drive_plan(const struct config_lun *l, const struct config *c, enum drive_c
 	if (choice == DRIVE_UNDECIDED && !require_empty(l, c, found ? 0 : offset, e))
 		return false;
 	plan->erases = choice == DRIVE_ERASE;
+	if (plan->erases && !device_is_empty(l->path, found ? 0 : offset, &v))
+		(void)snprintf(plan->contents, sizeof(plan->contents), "%.127s", v.obstacle);
 	plan->data_offset = found && !plan->erases ? found : offset;
 	plan->writes_label = offset && (plan->erases || !found);
 	plan->too_small = !plan->data_offset;

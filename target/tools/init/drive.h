@@ -14,7 +14,8 @@ enum drive_choice { DRIVE_UNDECIDED, DRIVE_ERASE, DRIVE_KEEP };
 struct drive_plan {
 	uint64_t data_offset; /* the LUN's key */
 	bool writes_label, erases;
-	bool too_small; /* for a label */
+	bool too_small;	    /* for a label */
+	char contents[128]; /* what is erased: "it contains data (xfs)"; or "" */
 };
 
 /*

@@ -176,6 +176,7 @@ static void replace_disks(struct replacement *p, json_t *failures)
 			else if (turn == TURN_UNREADABLE ? finish_move(p, d, &e)
 							 : replace_disk(p, d, &e))
 				p->dialog->finished(p->r->daemon->arg, d->item);
+			p->cancelled |= e.cancelled;
 			recover_report_lun(d->item, &e, failures);
 		}
 }
@@ -197,6 +198,7 @@ static void apply_plan(struct replacement *p)
 	if (r->cfg && !json_array_size(failures))
 		replace_update_tokens(r, true);
 	recover_end_serving(r, r->daemon, failures);
+	r->error.cancelled = r->error.kind && p->cancelled;
 	json_decref(failures);
 }
 

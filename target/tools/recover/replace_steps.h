@@ -114,7 +114,8 @@ struct replacement {
 	const char *data_dir; /* its new value; or NULL */
 	struct replace_disk *disks;
 	unsigned n;
-	bool stopped; /* the move of a disk that stays online has failed, or was cancelled */
+	bool stopped;	/* the move of a disk that stays online has failed, or was cancelled */
+	bool cancelled; /* the job of a disk */
 };
 
 /* Reads p->r->plan, which has "cloning", and refuses a damaged one. replace_free() is due. */

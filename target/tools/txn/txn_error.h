@@ -34,6 +34,7 @@ struct txn_error {
 	json_t *details;  /* array of lines, such as the check's errors; or NULL */
 	json_t *activity; /* of a LUN that is in use (in_use.h), or NULL */
 	char field[64];	  /* the key, option or argument at fault, as in holdfast(8); or "" */
+	bool cancelled;	  /* an administrator has cancelled its job */
 };
 
 /*

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Backup } from "../cli/results";
-import { completions } from "../cli/run";
+import type { Backup, Version } from "../cli/results";
+import { completions, query } from "../cli/run";
+import { some, time } from "../format";
 import type { ActionSet } from "../forms/Actions";
 import { choices, edited, type Field, flag, type Form, given } from "../forms/form";
 import { createStore } from "../store";
@@ -78,9 +79,18 @@ export const openDestination = (): Form => ({
 	goTo: ({ to }) => ["backups", to],
 });
 
-export const runBackup = ({ name, state }: Backup): Form => ({
+/** A destination that cannot be listed is no reason to refuse the run, which may create it. */
+async function expiryText(job: string) {
+	const { result } = await query<{ versions: Version[] }>({ name: "backup list", args: [job] });
+	const expiring = result?.versions.filter(version => version.expiring).map(({ lun, time: taken }) => `${lun} of ${time(taken)}`);
+	if (!expiring)
+		return "Its versions cannot be listed, so it is not known whether any expire.";
+	return expiring.length ? `These versions then expire, and are deleted: ${some(expiring)}.` : "No version expires.";
+}
+
+export const runBackup = async ({ name, state }: Backup): Promise<Form> => ({
 	title: `Run ${name}`, verb: "Run", dryRun: "none",
-	text: "Writes pause for a moment. Hosts keep using the disks during the backup.",
+	text: `Writes pause for a moment. Hosts keep using the disks during the backup. ${await expiryText(name)}`,
 	fields: [{
 		name: "--force", type: "checkbox", when: () => state === "failed",
 		label: "Also back up disks that do not descend from the versions at the destination",

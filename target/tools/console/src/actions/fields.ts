@@ -58,7 +58,7 @@ export async function recoveryTargetField(): Promise<Field> {
 
 /** Its value is the option of `lun add` or `init` for a device that is not empty. */
 export const contentsField = (when: Field["when"]): Field => ({
-	name: "contents", label: "Data on a device", type: "select", when,
+	name: "contents", label: "Data on a device", type: "select", when, resetBy: ["store", "path", "--disk"],
 	choices: [["", "Stop if it has data"], ["--erase", "Erase it"], ["--keep-data", "Serve it as it is"]],
 	help: "An empty or erased device gets a label, which hides the hosts' volumes from this server.",
 });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Moves disks to new storage, and restores what cannot be read.
 import type { Lun, Version } from "../cli/results";
-import { query } from "../cli/run";
+import { ask, query } from "../cli/run";
 import { available, loadStorage, type Storage } from "../cli/storage";
 import { some } from "../format";
 import { type Choice, type Field, flag, type Form, given, type Values } from "../forms/form";
@@ -14,25 +14,33 @@ interface Loss {
 	place: string;
 	disks: string[];
 	isDirectory: boolean;
+	/** The other disks in the directory of a chosen file. */
+	neighbours?: string[];
 }
 
 const NAME = "storage replace", SKIP = "skip";
 const FLAGS = ["--accept-data-loss", "--force", "--hosts-restarted"];
 const isDevice = (path: string) => path.startsWith("/dev/");
+const directoryOf = (path: string) => path.replace(/\/[^/]*$/, "");
 
-function losses(luns: ReplacedDisk[], chosen?: Lun) {
+function losses(luns: ReplacedDisk[]) {
 	const places = new Map<string, string[]>();
 	for (const { name, old_path } of luns.filter(disk => disk.fate !== "missing")) {
-		const place = isDevice(old_path) ? old_path : old_path.replace(/\/[^/]*$/, "");
+		const place = isDevice(old_path) ? old_path : directoryOf(old_path);
 		places.set(place, [...places.get(place) ?? [], name]);
 	}
-	const all = [...places].map(([place, disks]): Loss => ({ place, disks, isDirectory: !isDevice(place) }));
-	if (chosen?.backing_store && !luns.some(disk => disk.name === chosen.name))
-		all.unshift({ place: chosen.backing_store, disks: [chosen.name], isDirectory: false });
-	return all;
+	return [...places].map(([place, disks]): Loss => ({ place, disks, isDirectory: !isDevice(place) }));
 }
 
-function placeFields({ place, disks, isDirectory }: Loss, n: number, storage: Storage): Field[] {
+async function chosenLoss(name: string, place: string): Promise<Loss> {
+	const { luns } = await ask<{ luns: { name: string; path?: string }[] }>("lun list --brief");
+	const beside = luns.filter(lun => lun.name !== name && lun.path && directoryOf(lun.path) === directoryOf(place));
+	return { place, disks: [name], isDirectory: false, neighbours: isDevice(place) ? [] : beside.map(lun => lun.name) };
+}
+
+const destinationOf = (values: Values, n: number) => values[values[`store${n}`] === OTHER_STORE ? `path${n}` : `store${n}`];
+
+function placeFields({ place, disks, isDirectory, neighbours = [] }: Loss, n: number, storage: Storage): Field[] {
 	const stores = available(storage).filter(store => store.kind === "filesystem" || disks.length === 1)
 		.map((store): Choice => [store.path, storeText(store) + (store.system ? ", system disk" : "")]);
 	const isOther = (values: Values) => !values.resume && values[`store${n}`] === OTHER_STORE;
@@ -48,13 +56,20 @@ function placeFields({ place, disks, isDirectory }: Loss, n: number, storage: St
 		},
 		{
 			name: `erase${n}`, label: "Erase the data on this device", type: "checkbox",
-			when: values => isOther(values) && isDevice(values[`path${n}`]),
+			when: values => isOther(values) && isDevice(values[`path${n}`]), resetBy: [`store${n}`, `path${n}`],
+		},
+		{
+			name: `all${n}`, label: `Also move the other disks in ${directoryOf(place)}`, type: "checkbox", help: some(neighbours),
+			when: values => !values.resume && neighbours.length > 0 && !isDevice(destinationOf(values, n)),
 		},
 	];
 }
 
-function placeArguments({ place, disks, isDirectory }: Loss, n: number, values: Values) {
-	const to = values[`path${n}`] || values[`store${n}`];
+function placeArguments(loss: Loss, n: number, values: Values) {
+	const to = destinationOf(values, n);
+	const { place, disks, isDirectory } = values[`all${n}`] && to !== SKIP
+		? { place: directoryOf(loss.place), disks: [...loss.disks, ...loss.neighbours ?? []], isDirectory: true }
+		: loss;
 	const words = [...values[`erase${n}`] ? ["overwrite"] : [], ...values.backups && to !== SKIP ? ["backup"] : []];
 	const choices = disks.flatMap(disk => words.map(word => `${disk}=${word}`));
 	if (to === SKIP || isDevice(to))
@@ -68,7 +83,12 @@ export async function replaceDrive(from?: { source: string; version: Version }, 
 	const { result, error } = await query<Replacement>({ name: NAME, options: ["--dry-run"], args: sources });
 	const storage = await loadStorage();
 	const plan = result ?? error.partial as Replacement | undefined;
-	const lost = plan?.luns || error?.code === "not_found" ? losses(plan?.luns ?? [], chosen) : [];
+	const isUnplanned = chosen?.backing_store && !plan?.luns?.some(disk => disk.name === chosen.name);
+	// An unfinished plan is that of other disks then, whose move may still be running.
+	const isOwnPlan = !(plan?.installed && isUnplanned);
+	const lost = losses(isOwnPlan ? plan?.luns ?? [] : []);
+	if (chosen?.backing_store && isUnplanned && (plan?.luns || error?.code === "not_found"))
+		lost.unshift(await chosenLoss(chosen.name, chosen.backing_store));
 	if (!lost.length)
 		throw { ...error, details: plan?.findings?.map(finding => finding.text) };
 	const isNew = (values: Values) => !values.resume;
@@ -79,7 +99,7 @@ export async function replaceDrive(from?: { source: string; version: Version }, 
 			+ "that cannot be read at all gets its backup, and loses later writes: if its drive is only disconnected, reconnect it "
 			+ "instead.",
 		fields: [
-			...plan?.installed ? [resume] : [],
+			...plan?.installed && isOwnPlan ? [resume] : [],
 			...lost.flatMap((loss, n) => placeFields(loss, n, storage)),
 			{ ...MORE_STORAGE, when: isNew },
 			{

@@ -5,6 +5,7 @@ import type { Change, Effect, Host, LunDetails } from "../cli/results";
 import { ask, type Failure } from "../cli/run";
 import { dated, some } from "../format";
 import type { Values } from "../forms/form";
+import { AFTER_OLDER_DATA } from "./snapshots";
 
 export interface ReplacedDisk extends Omit<PlannedDisk, "fate"> {
 	fate: PlannedDisk["fate"] | "moved";
@@ -78,12 +79,22 @@ export async function reviewPlan(plan: Change, values: Values): Promise<{ previe
 			id: plan.id,
 			steps: disks.map(describeDisk),
 			effects: onHosts.flatMap(({ effects }) => effects),
-			warnings: [...(plan as Replacement).findings.map(({ text }) => text), ...onHosts.flatMap(({ warnings = [] }) => warnings)],
+			warnings: [...new Set([
+				...(plan as Replacement).findings.map(({ text }) => text),
+				...plan.warnings ?? [],
+				...onHosts.flatMap(({ warnings = [] }) => warnings),
+			])],
 		},
 		error: message ? { code: "in_use", message, details, advice } : undefined,
 	};
 }
 
-export const nextSteps = (result: Change) => (changedDisks(result).every(disk => disk.stays_online)
-	? "Hosts need no step. The old storage is no longer used for these disks."
-	: "If a disk is still offline, bring it online once no host has its old mount. Then hosts can use the disks again.");
+export function nextSteps(result: Change) {
+	const disks = changedDisks(result), moved = disks.filter(disk => disk.fate === "moved" && disk.readable);
+	const hasOlderData = disks.some(disk => !moved.includes(disk) || disk.unreadable_bytes);
+	return [
+		disks.every(disk => disk.stays_online) ? "Hosts need no step." : "If a disk is still offline, bring it online.",
+		hasOlderData && AFTER_OLDER_DATA,
+		moved.length > 0 && `The old data and its snapshots stay until you delete them: ${some(moved.map(disk => disk.old_path))}.`,
+	].filter(Boolean).join("\n");
+}

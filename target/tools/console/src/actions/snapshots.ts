@@ -11,6 +11,9 @@ export const replacesData = (lun: string, taken: string | null) =>
 	+ "First detach the disk from all Linux hosts, or take it offline in the Windows cluster: "
 	+ "a host that keeps its device cannot write to it afterwards. Hosts cannot use the disk meanwhile.";
 
+export const AFTER_OLDER_DATA = "Each host must attach the disk anew before it mounts it. "
+	+ "A host that has kept its device cannot write, and the Overview shows its steps.";
+
 export const NO_SNAPSHOT: Field = {
 	name: "--no-snapshot", label: "Discard the present data", type: "checkbox", help: "Otherwise it is kept as a snapshot.",
 };
@@ -54,6 +57,7 @@ export const rollBack = (lun: string, { name: snapshot, time }: Snapshot): Form 
 	command: values => ({
 		name: "snapshot rollback", options: ["--force", "--online", ...flag(values, "--no-snapshot")], args: [`${lun}@${snapshot}`],
 	}),
+	next: AFTER_OLDER_DATA,
 });
 
 export const deleteSnapshot = (lun: string, snapshot: string): Form => ({

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // A source is a backup job or a destination.
-import type { Host, Lun, Version } from "../cli/results";
-import { ask, completions } from "../cli/run";
+import type { Host, LunDetails, Version } from "../cli/results";
+import { ask } from "../cli/run";
 import { dated } from "../format";
 import { choices, type Field, flag, type Form, given } from "../forms/form";
 import { nameField, recoveryTargetField, targetChoices } from "./fields";
 import { replaceDrive } from "./replace";
-import { NO_SNAPSHOT, replacesData } from "./snapshots";
+import { AFTER_OLDER_DATA, NO_SNAPSHOT, replacesData } from "./snapshots";
 
 export const versionId = (version: Version) => `${version.lun}@${version.name}`;
 
@@ -55,9 +55,11 @@ const WITH_WWID: Field = {
 };
 
 export async function restoreInPlace(source: string, version: Version): Promise<Form> {
-	const lun = version.witness ?? version.lun;
-	const exists = (await completions("lun show")).includes(lun);
-	const disk = exists ? (await ask<{ luns: Lun[] }>("lun show", lun)).luns[0] : undefined;
+	const { luns } = await ask<{ luns: LunDetails[] }>("lun list");
+	const saved = version.witness ?? version.lun;
+	// A disk keeps its UUID when it is renamed.
+	const disk = luns.find(({ uuid }) => uuid && uuid === version.uuid) ?? luns.find(({ name }) => name === saved);
+	const lun = disk?.name ?? saved, exists = disk !== undefined;
 	const store = disk?.backing_store;
 	// It has no place to be restored in. Two servers, and a disk whose versions have another WWID, have no such form.
 	const replacement = disk?.state === "absent" && await replaceDrive({ source, version }).catch(() => undefined);
@@ -82,9 +84,9 @@ export async function restoreInPlace(source: string, version: Version): Promise<
 				...(exists ? ["--force", "--online"] : given(values, "--target")),
 				...["--no-snapshot", "--with-wwid", "--salvage"].flatMap(option => flag(values, option)),
 			],
-			args: [source, versionId(version), ...(values.replaced ? [`path=${store}`] : [])],
+			args: [source, versionId(version), ...(lun === saved ? [] : [lun]), ...(values.replaced ? [`path=${store}`] : [])],
 		}),
-		next: "Hosts can mount the disk again.",
+		next: AFTER_OLDER_DATA,
 	};
 }
 

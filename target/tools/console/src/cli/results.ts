@@ -34,8 +34,6 @@ export interface TemporaryDisk {
 
 export interface Preemption {
 	initiator: string;
-	/** The host was fenced. */
-	abort: boolean;
 	luns: string[];
 	by: string;
 	time_ms: number;
@@ -91,6 +89,10 @@ export interface LunDetails extends Lun {
 	advice: string | null;
 	why: string | null;
 	naa: string | null;
+	uuid: string | null;
+	sessions: number;
+	restore: { state: string; error: string | null; version: string | null; done: number; total: number } | null;
+	counters?: { read_cache: { bytes: number; hits: number; misses: number } };
 	settings: { snapshots: { every: number | null; at: string | null; keep: number } };
 	access: { host?: string; initiator?: string; readonly: boolean }[];
 }
@@ -160,6 +162,9 @@ export interface Version {
 	state: string;
 	damaged: string | null;
 	witness?: string;
+	uuid?: string;
+	/** A run of its job would delete it now. */
+	expiring?: boolean;
 	size: number;
 	stored: number;
 }

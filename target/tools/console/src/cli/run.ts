@@ -11,6 +11,8 @@ export interface Failure {
 	advice?: string | null;
 	details?: string[];
 	field?: string | null;
+	/** An administrator has stopped its job. */
+	cancelled?: boolean;
 }
 
 export interface Progress {

@@ -13,6 +13,7 @@ const ABOUT_INPUT = ["bad_argument", "invalid", "exists", "refused"];
 const NO_CONSENT = { name: "", force: "" };
 
 const initialValue = (field: Field) => field.initial ?? (field.type === "select" ? field.choices[0]?.[0] : undefined) ?? "";
+const initialValues = (fields: Field[]): Values => Object.fromEntries(fields.map(field => [field.name, initialValue(field)]));
 
 // One button reviews and then applies, so these would apply a change whose preview nobody has read.
 const ignoreDoubleClick = (event: MouseEvent) => event.detail > 1 && event.preventDefault();
@@ -25,7 +26,7 @@ const blame = (fields: Field[], error: Failure) => (fields.length === 1 && field
 
 export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 	const all = form.fields ?? [];
-	const [typed, setTyped] = useState<Values>(() => Object.fromEntries(all.map(field => [field.name, initialValue(field)])));
+	const [typed, setTyped] = useState(() => initialValues(all));
 	const [consent, setConsent] = useState(NO_CONSENT);
 	const [missing, setMissing] = useState<Field[]>([]);
 	const fields = all.filter(field => field.when?.(typed) ?? true);
@@ -42,11 +43,13 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 	const atOpening = useRef(!all.length && !reviewed ? check : null);
 	useEffect(() => void atOpening.current?.(), []);
 	useEffect(() => {
-		document.querySelector("#change .pf-m-error, #change-outcome:not(:empty)")?.scrollIntoView({ block: "nearest" });
-	}, [step.name, missing]);
+		const complaint = document.querySelector("#change fieldset .pf-m-error");
+		(complaint ?? document.querySelector("#change-outcome:not(:empty)"))?.scrollIntoView({ block: complaint ? "nearest" : "start" });
+	}, [step.name, step.error?.message, step.objection?.message, missing]);
 
 	function edit(field: Field, value: string) {
-		setTyped(old => ({ ...old, [field.name]: value }));
+		const dependent = all.filter(other => other.resetBy?.includes(field.name));
+		setTyped(old => ({ ...old, ...initialValues(dependent), [field.name]: value }));
 		if (missing.includes(field))
 			setMissing(missing.filter(other => other !== field));
 		setConsent(NO_CONSENT);
@@ -80,9 +83,12 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 						))}
 					</fieldset>
 					<div id="change-outcome" className="stack" aria-live="polite">
+						{step.error && !blamed && <FailureAlert error={step.error} />}
 						{(reviewed || step.preview) && (
 							<Preview step={step} commands={form.followUp ? [command, form.followUp] : [command]} />
 						)}
+					</div>
+					<div id="change-consent" className="stack" aria-live="polite">
 						{reviewed && needsForce && (
 							<FieldRow field={{ name: "force", type: "checkbox", label: "Apply it despite this warning" }}
 								value={consent.force} onChange={force => setConsent({ ...consent, force })} />
@@ -91,7 +97,6 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 							<FieldRow field={{ name: "confirm", label: "Confirm", help: `Type “${confirm}” to confirm.` }}
 								value={consent.name} onChange={name => setConsent({ ...consent, name })} />
 						)}
-						{step.error && !blamed && <FailureAlert error={step.error} />}
 						{step.progress &&
 							<JobProgress {...step.progress} text={applying || !step.progress.job ? step.progress.text : "checking"} />}
 					</div>

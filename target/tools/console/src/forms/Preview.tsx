@@ -15,10 +15,14 @@ function Warning({ text }: { text: string }) {
 
 /** What a change will do, according to its dry run. */
 export function Preview({ step: { preview = {}, objection }, commands }: { step: Step; commands: Command[] }) {
-	const { activity, effects, steps, warnings, note, diff } = preview;
+	const { activity, effects, steps, warnings = [], note, diff } = preview;
+	// The commands for hosts are long, and would push the effects out of view.
+	const withSteps = warnings.filter(warning => warning.includes("\n"));
 	const onHosts = effectTexts(preview);
 	return (
 		<>
+			{objection && <FailureAlert error={objection} variant="warning" />}
+			{warnings.filter(warning => !withSteps.includes(warning)).map(warning => <Warning key={warning} text={warning} />)}
 			{onHosts && (
 				<Alert isInline variant={effects?.some(effect => effect.force) ? "warning" : "info"} title="Effect on hosts">
 					<Lines lines={onHosts.length ? onHosts : ["No connected host loses access."]} />
@@ -26,8 +30,7 @@ export function Preview({ step: { preview = {}, objection }, commands }: { step:
 				</Alert>
 			)}
 			{steps && <Alert isInline variant="info" title="Steps"><Lines lines={steps.length ? steps : ["Nothing to do."]} /></Alert>}
-			{warnings?.map(warning => <Warning key={warning} text={warning} />)}
-			{objection && <FailureAlert error={objection} variant="warning" />}
+			{withSteps.map(warning => <Warning key={warning} text={warning} />)}
 			<Message lines={[note && `Note: ${note}`]} />
 			<div>
 				<strong>Equivalent command</strong>

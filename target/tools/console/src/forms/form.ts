@@ -34,6 +34,8 @@ export type Field = Input & {
 	initial?: string;
 	required?: boolean;
 	when?: (values: Values) => boolean;
+	/** It gets its initial value again when one of these fields is edited, because a consent is for one thing only. */
+	resetBy?: string[];
 };
 
 export interface Form {

@@ -71,7 +71,7 @@ export function useChange(form: Form, values: Values, close: () => void, revokeC
 		const error = failure && { ...failure, details: [...(failure.details ?? []), ...notices] };
 		const warnings = [...(result.warnings ?? []), ...notices].map(reword);
 		refresh();
-		if (own && isAwaited()) {
+		if (own && !own.cancelled && isAwaited()) {
 			setStep(own.code === "needs_force" ? { ...step, error: undefined, objection: error } : { ...first, error });
 			return;
 		}

@@ -8,6 +8,7 @@ import { size, some } from "../format";
 import { Actions } from "../forms/Actions";
 import { latencyText, usedText, useUsage } from "../history/usage";
 import { Facts } from "../widgets/Facts";
+import { JobProgress } from "../widgets/JobProgress";
 import { Lines } from "../widgets/Lines";
 import { Loaded, Section } from "../widgets/Section";
 import { State } from "../widgets/State";
@@ -16,15 +17,30 @@ import { limitsText } from "./Disks";
 import { Registrations } from "./Reservations";
 import { Snapshots } from "./Snapshots";
 
+function cacheText({ counters }: LunDetails) {
+	const { bytes = 0, hits = 0, misses = 0 } = counters?.read_cache ?? {};
+	const share = hits + misses ? `, and has answered ${Math.round((100 * hits) / (hits + misses))} % of the reads` : "";
+	return bytes ? `Holds ${size(bytes)}${share}` : "Not in use. Only disks on slow drives get one";
+}
+
+const Restore = ({ restore: { version, error, done, total } }: { restore: NonNullable<LunDetails["restore"]> }) => (
+	<>
+		<JobProgress text={`from the backup version ${version ?? ""}`} done={done} total={total} />
+		<Lines lines={[error, "Until it ends, the disk needs its backup, and can have no snapshots."]} />
+	</>
+);
+
 function DiskFacts({ lun }: { lun: LunDetails }) {
 	const usage = useUsage().get(lun.name);
 	return (
 		<Facts facts={{
 			"State": <State state={lun.state} />,
 			"Cause": lun.state !== "ready" && <Lines lines={[lun.state_text, lun.why, lun.advice]} />,
+			"Restore": lun.restore && <Restore restore={lun.restore} />,
 			"Size": size(lun.size || null),
 			"Used": usage?.used === null ? "Not known for this storage" : usedText(usage),
 			"Latency": <>{latencyText(lun.state, usage)} <span className="subtle">(last minute)</span> · <a href="#/history">History</a></>,
+			"Read cache": lun.type === "data" && cacheText(lun),
 			"Target": `${lun.target}, LUN ${lun.lun}`,
 			"Visible to": some(lun.access.map(acl => `${acl.host ?? acl.initiator}${acl.readonly ? " (read-only)" : ""}`)),
 			"Backing store": lun.backing_store,

@@ -8,9 +8,10 @@ import { timeColumn } from "../widgets/columns";
 import { Facts } from "../widgets/Facts";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
-import { PathState, State } from "../widgets/State";
+import { State } from "../widgets/State";
 import { RunScript } from "./Connect";
 import { fences, FencesAlert } from "./Fences";
+import { HostState } from "./HostState";
 
 const Paths = ({ host }: { host: string }) => (
 	<Section title="Paths">
@@ -43,7 +44,7 @@ export const HostPage = ({ name, status }: { name: string; status: Status }) => 
 				<Section title={host.name} actions={<Actions {...hostActions(host)} />}>
 					<FencesAlert of={fences(status, host.initiators)} />
 					<Facts facts={{
-						"State": <PathState host={host} />,
+						"State": <HostState host={host} name={host.name} initiators={host.initiators} status={status} />,
 						"IQN": host.initiators.join(", "),
 						"Group": host.group,
 						"CHAP": host.chap + (host.has_previous_secret ? "; the old secret is still valid" : ""),

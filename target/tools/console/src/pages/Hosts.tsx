@@ -11,9 +11,8 @@ import { Actions } from "../forms/Actions";
 import { PageLink } from "../widgets/links";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
-import { PathState } from "../widgets/State";
 import { ClusterSteps, RunScript } from "./Connect";
-import { FencedLabel, fences } from "./Fences";
+import { HostState } from "./HostState";
 
 interface Props {
 	hosts: Host[];
@@ -35,7 +34,7 @@ const Hosts = ({ hosts, status }: Props) => (
 		<List noun="hosts" rows={hosts} id={host => host.name} empty="Add each server that is to use the disks." columns={{
 			"Name": host => <PageLink page="hosts" name={host.name} />,
 			"Paths": {
-				cell: host => <><PathState host={host} /><FencedLabel of={fences(status, host.initiators)} /></>,
+				cell: host => <HostState host={host} name={host.name} initiators={host.initiators} status={status} />,
 				sortBy: host => host.paths,
 			},
 			"Group": host => host.group ?? "None",

@@ -9,11 +9,14 @@ import type { Form } from "../forms/form";
 import { JobProgress } from "../widgets/JobProgress";
 import { Section } from "../widgets/Section";
 
-const MOVE = "storage replace";
+const MOVE = "storage replace", RESTORE = "live restore";
+const UNSTOPPABLE = ["lun delete", RESTORE];
 
 function describe({ kind, luns }: Job) {
 	if (kind === MOVE)
 		return `moving ${some(luns)} to new storage`;
+	if (kind === RESTORE)
+		return `restoring ${some(luns)}, which needs its backup until the end`;
 	return luns.length ? `${kind}: ${some(luns)}` : kind;
 }
 
@@ -39,7 +42,7 @@ export function Jobs() {
 			{jobs.map(job => (
 				<div key={job.job} className="heading">
 					<JobProgress {...job} text={describe(job) + (awaitsSwitch(job) ? ": copied, waiting to switch" : "")} />
-					<Actions buttons={{ "Stop": job.kind !== "lun delete" && (() => cancel(job)) }} />
+					<Actions buttons={{ "Stop": !UNSTOPPABLE.includes(job.kind) && (() => cancel(job)) }} />
 				</div>
 			))}
 		</Section>

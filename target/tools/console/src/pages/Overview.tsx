@@ -8,8 +8,7 @@ import { Actions } from "../forms/Actions";
 import { PageLink } from "../widgets/links";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
-import { PathState } from "../widgets/State";
-import { FencedLabel, fences } from "./Fences";
+import { HostState } from "./HostState";
 import { Load } from "./Load";
 import { Problems } from "./Problems";
 import { NO_WITNESS, Owner } from "./Witness";
@@ -50,7 +49,7 @@ export function OverviewPage({ status }: { status: Status }) {
 						perPage={8} empty="Add one on the tab Hosts, and run its script." columns={{
 							"Host": ({ host, initiator }) => (host ? <PageLink page="hosts" name={host} /> : initiator),
 							"Paths": {
-								cell: host => <><PathState host={host} /><FencedLabel of={fences(status, [host.initiator])} /></>,
+								cell: host => <HostState host={host} name={host.host} initiators={[host.initiator]} status={status} />,
 								sortBy: host => WORST_FIRST.indexOf(host.state),
 							},
 						}} />

@@ -8,7 +8,7 @@ import { Message } from "./Message";
 
 interface Report {
 	title: string;
-	variant: "success" | "warning" | "danger";
+	variant: "success" | "info" | "warning" | "danger";
 	lines: (string | null | undefined)[];
 	stays: boolean;
 }
@@ -21,7 +21,10 @@ const replaces = (report: Report, other: Report) =>
 const add = (report: Report) => reports.update(all => [report, ...all.filter(other => !replaces(report, other))]);
 
 export function reportFailure(title: string, error: Failure) {
-	add({ title: `${title}: failed`, variant: "danger", lines: [error.message, ...explanation(error)], stays: true });
+	if (error.cancelled)
+		add({ title: `${title}: stopped`, variant: "info", lines: [error.message], stays: true });
+	else
+		add({ title: `${title}: failed`, variant: "danger", lines: [error.message, ...explanation(error)], stays: true });
 }
 
 export function reportSuccess(title: string, { note, warnings, next }: { note?: string | null; warnings: string[]; next?: string }) {

@@ -10,7 +10,7 @@ const COLORS = {
 	yellow: ["warning", "degraded", "offline", "maintenance", "stopped", "overdue", "slow", "nearly_full", "unknown"],
 };
 const TEXTS: Record<string, string> = {
-	ok: "OK", new: "Never connected", off: "Logged out", elsewhere: "On another gateway",
+	ok: "OK", new: "Never connected", off: "Not connected", elsewhere: "On another gateway",
 	absent: "Storage missing", crashed: "Plugin crashed", deleted: "File deleted", device_readonly: "Read-only device",
 	exchanged: "File replaced", hung: "Not responding", image: "Not a raw disk", io_errors: "I/O errors",
 	lost_state: "Reservations lost", moved: "File moved", no_answer: "Not responding", odd_size: "Unaligned size",
