@@ -8,6 +8,7 @@
 #undef _FORTIFY_SOURCE
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -43,5 +44,7 @@ CHECKED(ssize_t, __readlinkat_chk, (int dir, const char *path, char *text, size_
 	n <= room, readlinkat(dir, path, text, n))
 CHECKED(char *, __realpath_chk, (const char *path, char *real, size_t room), room >= PATH_MAX,
 	realpath(path, real))
+CHECKED(int, __poll_chk, (struct pollfd * fds, nfds_t n, int ms, size_t room),
+	n <= room / sizeof(*fds), poll(fds, n, ms))
 CHECKED(int, __gethostname_chk, (char *name, size_t n, size_t room), n <= room,
 	gethostname(name, n))
