@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """`holdfast storage replace` for disks that stay online. Hosts write all the time, get no error, and lose no write."""
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -18,7 +19,7 @@ from unittest import mock
 import nexus
 from backup_fixture import M, run
 from command import HANG_S, IQN, ISCSI_PORT, TARGET, main, soon
-from injector import HOLD, MODES, Injector, sweep
+from injector import FAIL, HOLD, MODES, Injector, sweep
 from move_fixture import K, MoveTest
 from power_cut import PowerCuts
 from recover_fixture import NUMBERS, SECRETS
@@ -309,10 +310,13 @@ class Files(LiveTest):
         self.assert_unmoved()
 
     def test_only_a_cancelled_move_is_marked_so(self):
-        command = self.start_and_hold("--json", self.moved)
-        threading.Timer(.2, (self.dir / "hold").unlink).start()
-        self.text("job", "cancel", str(self.jobs()[0]["job"]))
-        self.assertIs(json.loads(command.communicate(timeout=HANG_S)[0])["error"]["cancelled"], True)
+        (self.dir / "hold").touch()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            move = pool.submit(self.start, self.moved)
+            soon(self.jobs)
+            threading.Timer(.2, (self.dir / "hold").unlink).start()
+            self.text("job", "cancel", str(self.jobs()[0]["job"]))
+        self.assertIs(move.result()["error"]["cancelled"], True)
         self.text("lun", "set", "second", f"filters=fault:op=read,off={M},len=512")
         self.assertNotIn("cancelled", self.start(self.moved)["error"])
 
@@ -464,6 +468,19 @@ class Files(LiveTest):
         injector.disarm()
         soon(lambda: not list(self.new.glob("second*")))
         self.assert_unmoved()
+
+    def test_a_read_error_in_state_dir_is_no_damage(self):
+        """Its advice would be to give up the reservations."""
+        def reopen(_victim, _mode, nth):
+            self.text("lun", "offline", "--force", "second")
+            injector.arm(FAIL, nth, "pread .state")
+            done = self.holdfast("lun", "online", "--force", "second")
+            injector.disarm()
+            self.assertNotRegex(done.err + self.daemon.text(), "checksum|Bad message")
+            soon(lambda: self.luns()["second"]["state"] == "ready")
+            return bool(injector.hit())
+        injector = self.inject_into_daemon()
+        sweep("reads of the state", ["daemon"], reopen, ["fail"])
 
     def test_the_lun_grows_or_is_reopened(self):
         for change, reason in (("set", "second", "direct=off"), "was closed"), (("resize", "second", "20M"), "has grown"):
