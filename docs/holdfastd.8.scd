@@ -369,7 +369,9 @@ _/var/lib/holdfast_
 	- _lu-\*.successor_, _lu-\*.image_: the disk's file or image as it was closed.
 	- _lu-\*.replaced_, _lu-\*.outdated_, _lu-\*.admitted_: that its data was replaced, and the hosts
 	  whose devices are older.
+	- _lu-\*.restoring_: the backup version from which the disk is still being restored.
 	- _host-luns_, _host-paths_: the disks, paths and refused logins that hosts have had.
+	  _shown-\*_: the size and the properties that hosts have found behind a LUN number.
 	- _lu-\*.history.N_, _lu-\*.witness.N_, _sessions.N_: the journals of *pr history*, of *witness
 	  log*, and of logins and logouts. Each record is one line with a CRC32C and a JSON object. You
 	  can delete the history while the daemon is stopped.
