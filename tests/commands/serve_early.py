@@ -304,6 +304,17 @@ class Trouble(EarlyTest):
         self.assertEqual((done.status, self.problems()), (0, {}))
         self.assert_completes()
 
+    def test_a_repeat_reads_damaged_blocks_again(self):
+        [image] = self.repository.glob("disk/*.qcow2")
+        intact = image.read_bytes()
+        self.damage(self.first, self.pages[3 * PAGES])
+        self.lose_disk()
+        line = self.replace_line("--hosts-restarted")
+        self.fails("are damaged in its backup", *line)
+        image.write_bytes(intact)
+        self.text(*line)
+        self.assert_completes()
+
     def test_an_intact_copy_at_another_address(self):
         intact = self.copy_repository()
         command = self.begin_damaged()
@@ -412,6 +423,16 @@ class Syncs(Injected, EarlyTest):
         self.crash()
         self.assert_completes()
 
+    def test_the_file_is_complete_before_the_repeat_of_a_failed_command(self):
+        self.lose_disk()
+        line = self.replace_line("--hosts-restarted")
+        self.injector.arm(FAIL, 1, "rename .rollback")
+        self.assertEqual(self.holdfast(*line).status, 1)
+        self.injector.disarm()
+        soon(lambda: self.disk.stat().st_size == self.SIZE)
+        self.text(*line)
+        self.assert_completes()
+
     def test_no_fetch_overwrites_what_a_host_is_writing(self):
         self.text("lun", "set", "--force", "disk", "engine=workers")  # whose calls can be held
         self.begin().kill()
@@ -463,9 +484,9 @@ class Faults(Injected, EarlyTest):
         with self.subTest(case=f"{victim} {mode} {nth}", call=hit, out=out):
             if mode == "kill" or nth % 2 or self.injector.hit_saved_state():
                 self.crash()
-            if self.luns()["disk"]["state"] in ("failed", "unconfirmed_flush"):
+            if self.luns()["disk"]["state"] in ("failed", "unconfirmed_flush", "io_errors"):
                 self.text("lun", "recover", "disk")
-            soon(lambda: "Input/output error" not in (self.luns()["disk"]["why"] or ""))  # the daemon opens such a LUN again
+            soon(lambda: self.luns()["disk"]["state"] != "unfit")  # the daemon opens such a LUN again
             repeat = self.holdfast(*line)
             self.assertEqual(repeat.status, 0, repeat)
             with open(self.disk, "rb") as file:
