@@ -13,6 +13,7 @@
 . "$HF_DIR/lib-disks.sh"
 
 # guest-fua.sh builds each stack once on each kind of disk. The kinds nofua (SCSI) and virtio lack FUA; nvmemp is NVMe multipath.
+# Of the kind mixed, the first disk has no volatile cache, and only the second is traced.
 #
 #	copies	how many disks must get each write
 #	flushes	whether the first disk is flushed although it has FUA; `any` if that depends on the depth. Holdfast does not know the table of `unknown`
@@ -34,7 +35,8 @@ loop       fua                           1     32M  1      yes
 unknown    fua                           1     32M  1      yes
 drbd       fua,nofua                     2     32M  2      no
 file       fua,nofua                     1     320M 1      no
-drbdfile   fua,nofua                     2     320M 2      any'
+drbdfile   fua,nofua                     2     320M 2      any
+drbdfile   mixed                         2     320M 1      any'
 
 # shellcheck disable=SC2034 # for the libraries
 HF_ROOT_KIND=stores HF_GUEST_MEMORY=1G HF_PCAP=0 HF_KERNEL_SUITE=${HF_KERNELS:-$HF_SUITE}
@@ -49,12 +51,13 @@ disk_add() {
 	*file_*-2) cp --sparse=always "$HF_RUN/disks/${1%2}"{1,2}.img ;;
 	esac
 	case $2 in
-	fua | nofua) vdisk "$1" scsi $((scsi_slot++)) ;;
+	fua | nofua | mixed) vdisk "$1" scsi $((scsi_slot++)) ;;
 	*) vdisk "$1" "${2%mp}" $((pci_slot++)) "$1" ;;
 	esac
 	case $2 in
 	fua) HF_VDISKS[-1]+=,dpofua=on ;;
 	nofua) HF_VDISKS[-1]+=,dpofua=off ;;
+	mixed) [[ $1 == *-1 ]] && HF_VDISKS[-1]+=,write-cache=off || HF_VDISKS[-1]+=,dpofua=on ;;
 	nvmemp)
 		HF_VDISKS[-1]=nvme-subsys,id=shared
 		HF_VDISKS+=(-device "nvme,id=path,subsys=shared,serial=path" -device "nvme-ns,bus=path,drive=$1")
