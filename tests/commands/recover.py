@@ -332,6 +332,38 @@ class Backups(RecoverTest):
         self.recover(self.data, RESTARTED)
         self.assertEqual((self.values(), self.same_wwids(), self.login("b")), ([2, 2, 2], list(NUMBERS), None))
 
+    def lose_the_first_server_after_a_trial(self, trial, *options):
+        """Another server recovers it and is given up. The first one then saves the value 7."""
+        own, aside = ("etc", "run", "state", "state.disks", "data"), self.dir / "aside"
+        self.stop()
+        aside.mkdir()
+        for name in own:
+            (self.root / name).rename(aside / name)
+        time.sleep(1)  # copies and versions have whole seconds
+        self.recover(self.repository, RESTARTED)
+        trial()
+        soon(lambda: any(json.loads(path.read_text())["recovered"] for path in self.copies(self.repository)))
+        self.end_successor()
+        for name in own:
+            shutil.rmtree(self.root / name, ignore_errors=True)
+            (aside / name).rename(self.root / name)
+        run("chown", "-R", "daemon", self.repository)
+        self.start_daemon()
+        session = self.login("a")
+        self.fill(session, 7)
+        session.s.close()
+        time.sleep(1)
+        self.text("backup", "run", *options, "job")
+        self.lose("data")
+        self.recover(self.repository, RESTARTED)
+        self.assertEqual(self.values()[:2], [7, 7])
+
+    def test_a_trial_takeover_without_a_backup(self):
+        self.lose_the_first_server_after_a_trial(lambda: None)
+
+    def test_the_first_server_takes_its_backups_back_after_a_trial(self):
+        self.lose_the_first_server_after_a_trial(lambda: self.text("backup", "run", "job"), "--force")
+
     def test_another_server_at_the_destination_has_not_taken_over(self):
         """The recovered server sends its copy at once, although its job is manual."""
         [own] = self.copies(self.repository)
