@@ -30,5 +30,7 @@ void policy_describe(const json_t *versions, json_t *v, const char *lun, bool is
 json_t *policy_expired(const struct config_backup *b, const json_t *versions);
 /* The same after a further run at that time, which continues the series. */
 json_t *policy_expiring(const struct config_backup *b, json_t *versions, int64_t time);
+/* Removes the versions that a temporary LUN serves from such names. */
+void policy_spare_opened(const struct config *cfg, const json_t *versions, json_t *names);
 
 #endif

@@ -630,8 +630,12 @@ class Schedule(BackupTest):
     def test_hours_days_weeks_and_months(self):
         self.add_job("manual=on", "keep_last=1", "keep_hourly=2", "keep_daily=2", "keep_weekly=3", "keep_monthly=2")
         for hours in -200, -150, 0, 130, 150, 300, 320, 330, 340, 341, 341.5, 342, 342.5:
-            self.set_time(FIRST_NIGHT + int(hours * HOUR) - 1)
+            self.set_time(FIRST_NIGHT + int(hours * HOUR))
+            before = self.json("backup", "list", "job")["versions"] if hours > -200 else []
+            self.set_time(self.now - 1)
             self.backup()
+            after = self.versions()
+            self.assertEqual([v["expiring"] for v in before], [v["name"] not in after for v in before], hours)
         self.assertEqual([name[4:13] for name in self.versions()],
                          ["1228-1900", "0109-1100", "0116-1300", "0117-1900", "0118-0630", "0118-0730"])
 
