@@ -10,6 +10,7 @@
 #include "target/backup/repository/pin.h"
 #include "target/backup/request.h"
 #include "target/runtime/base/hex.h"
+#include "target/state/mark.h"
 
 struct beginning {
 	struct request_task *task;
@@ -52,7 +53,9 @@ static int check_abandoning(const struct snapshot_job *j, struct error *e)
 	const struct snapshot_set *s = j->rq.sets[0];
 
 	/* The same command was interrupted before the LUN could be served. */
-	if (s->l->cloning || (j->rq.overwrite && j->rq.no_snapshot))
+	if (s->l->cloning && mark_was_never_served(s->l->path, s->state_dir))
+		return 0;
+	if (j->rq.overwrite && j->rq.no_snapshot)
 		return 0;
 	return error_set(e, -EINPROGRESS, ERROR_REFUSED,
 			 "wait until it has all its data, or discard it (--force --no-snapshot)",

@@ -281,7 +281,7 @@ class Interrupted(Server):
             self.assertEqual(self.read(), 0)
 
     def test_a_missing_confirmation(self):
-        self.assertIn("disk: add --force", self.holdfast("backup", "restore", "--online", "job", "disk").err)
+        self.assertIn("disk: confirm that (--force)", self.holdfast("backup", "restore", "--online", "job", "disk").err)
 
 
 class Gateways(ClusterTest):

@@ -129,6 +129,25 @@ class Served(EarlyTest):
         self.text("host", "admit", "--all")
         self.assertEqual((self.read(0), self.restore()), (bytes(PAGE), None))
 
+    def test_the_file_of_a_removed_lun_keeps_its_writes(self):
+        self.begin().kill()
+        self.assertEqual(self.put(0, PAGES), GOOD)
+        self.log_out()
+        self.text("backup", "remove", "job")
+        self.text("lun", "remove", "--force", "disk")
+        self.set_link()
+        for words in ("disk",), ("disk", "--serve-early"), ("disk", "other", "path=disk.img", "--serve-early"):
+            self.fails("still being restored", "backup", "restore", self.to, *words)
+            self.assertEqual(self.disk.read_bytes()[:PAGE], self.pages[0])
+
+    def test_a_damaged_trailer_is_named(self):
+        self.begin().kill()
+        self.stop()
+        with open(self.disk, "r+b") as file:
+            os.pwrite(file.fileno(), b"#", self.disk.stat().st_size - BLOCK + 60)
+        self.start_daemon()
+        self.assertRegex(self.luns()["disk"]["why"], "no valid trailer.*would lack data")
+
     def test_a_copy_of_the_file_has_its_record(self):
         self.begin().kill()
         self.assertEqual(self.put(1), GOOD)

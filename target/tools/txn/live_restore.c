@@ -79,8 +79,8 @@ static bool handle_stall(const struct txn_options *o, const struct txn_live_rest
 		return true;
 	txn_fail_details(e, TXN_FAILED, NULL, describe_missing(r->lun, restore));
 	txn_advise(e,
-		   "hosts get errors for these ranges. Fill them with zeroes by 'holdfast backup "
-		   "resume --accept-data-loss %s', or see 'Damaged blocks' in docs/serve-early.md",
+		   "hosts get errors for these ranges. Fill them with zeroes ('holdfast backup "
+		   "resume --accept-data-loss %s'), or see 'Damaged blocks' in docs/serve-early.md",
 		   r->lun);
 	return false;
 }

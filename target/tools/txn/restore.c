@@ -308,9 +308,9 @@ static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn
 	if (!s->options->force && !s->options->dry_run)
 		return txn_fail_advice(
 			&t->error, TXN_NEEDS_FORCE,
-			r->online ? "add --force, or give the name of a new LUN"
-				  : "unmount it on all hosts and add --force --online, or give the "
-				    "name of a new LUN",
+			r->online ? "confirm that (--force), or give the name of a new LUN"
+				  : "unmount it on all hosts and confirm that (--force --online), "
+				    "or give the name of a new LUN",
 			"this replaces all data of LUN %s%s%s", r->name,
 			s->wwid_advice ? ", but " KEEPS_WWID : "", s->wwid_advice ?: "");
 	if (!local || !(unknown || (differs && r->with_wwid && check_no_snapshots(t, r->name))))
