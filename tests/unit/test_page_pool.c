@@ -49,5 +49,11 @@ static void test_suspension_frees_all(void)
 	end(o);
 }
 
-UNIT_MAIN("page_pool", UNIT(test_size_is_limited_and_reused_pages_stay),
-	  UNIT(test_suspension_frees_all))
+static void test_little_memory_gets_no_cache(void)
+{
+	CU_ASSERT_EQUAL(page_pool_size_for(511 << 20), 0);
+	CU_ASSERT_EQUAL(page_pool_size_for(512 << 20), 128 << 20);
+}
+
+UNIT_MAIN("page_pool", UNIT(test_little_memory_gets_no_cache),
+	  UNIT(test_size_is_limited_and_reused_pages_stay), UNIT(test_suspension_frees_all))

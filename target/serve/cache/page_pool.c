@@ -331,6 +331,11 @@ static void shards_begin(void)
 	}
 }
 
+uint64_t page_pool_size_for(uint64_t memory)
+{
+	return memory < READ_CACHE_LEAST_MEMORY ? 0 : memory / READ_CACHE_SHARE;
+}
+
 void page_pool_set_size(uint64_t bytes)
 {
 	pthread_mutex_lock(&setup_lock);

@@ -14,11 +14,17 @@
 #include "target/serve/order/span.h"
 
 #define PAGE_POOL_MAX (UINT64_C(64) << 30)
-enum { READ_CACHE_SHARE = 4 }; /* the pool gets this part of the memory */
+enum {
+	READ_CACHE_SHARE = 4, /* the pool gets this part of the memory */
+	/* With less, the buffers of read-ahead, which the kernel cannot take, may end the daemon. */
+	READ_CACHE_LEAST_MEMORY = 512 << 20,
+};
 
 /* The data of one store. */
 struct page_owner;
 
+/* The size for a daemon with so much memory; 0: no cache. Pure. */
+uint64_t page_pool_size_for(uint64_t memory);
 /* The size, up to PAGE_POOL_MAX. It is fixed when the first owner is made. */
 void page_pool_set_size(uint64_t bytes);
 uint64_t page_pool_size(void);

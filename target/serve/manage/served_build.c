@@ -301,7 +301,7 @@ void daemon_serve(struct served *s)
 	}
 	buf_budget_with(config_buffers(s->cfg, daemon_state.memory), config_buffers(s->cfg, 0));
 	if (!getenv("HOLDFAST_NO_READ_CACHE"))
-		page_pool_set_size(daemon_state.memory / READ_CACHE_SHARE);
+		page_pool_set_size(page_pool_size_for(daemon_state.memory));
 	serve_limits(s);
 	serve_settings(s);
 	__atomic_store_n(&daemon_state.served, s, __ATOMIC_RELEASE);
