@@ -509,8 +509,8 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 *backup list* [_BACKUP_ [_LUN_]]
 	Lists the jobs, or the versions. A version is *ok*, *damaged*, or *held*: exempt from
 	retention. DATA is what is not zeroes, and STORED the size of its file. A local directory can
-	also be listed without a daemon. In the JSON output, *expiring* is true if the *keep* rules
-	would no longer keep the version after a run at this time.
+	also be listed without a daemon. In the JSON output, the versions of a job's LUNs have
+	*expiring*: true if the *keep* rules would no longer keep them after a run at this time.
 
 *backup verify* _BACKUP_ [_LUN_[@_VERSION_]]
 	Reads all blocks on the destination, and exits with 1 if a version is damaged.

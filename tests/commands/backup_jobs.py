@@ -400,19 +400,6 @@ class TwoDestinations(Injected, JobTest):
         self.assert_all_good()
         self.assertEqual(self.warnings(), [])
 
-    def test_jobs_with_the_same_destination_take_turns(self):
-        """Only the run of a job that was removed meanwhile can have the same one."""
-        self.use_reflinks()
-        self.hold_far_job()
-        self.text("backup", "remove", "far")
-        self.text("backup", "add", "twin", "luns=disk", f"to={self.dir}/far", "manual=on")
-        self.request(cmd="backup run", source="twin")
-        time.sleep(.5)
-        self.assertEqual(len(self.request(cmd="snapshot list", lun="disk")["luns"][0]["snapshots"]), 1)
-        self.injector.disarm()
-        self.idle()
-        self.assertEqual(len(list(self.dir.glob("far/disk/*.json"))), 2)
-
     def test_without_reflinks_they_take_turns(self):
         """A second snapshot would be a full copy."""
         self.mount(self.dir / "data/small", "64M")

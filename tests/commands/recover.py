@@ -365,15 +365,22 @@ class Backups(RecoverTest):
         self.lose_the_first_server_after_a_trial(lambda: self.text("backup", "run", "job"), "--force")
 
     def test_another_server_at_the_destination_has_not_taken_over(self):
-        """The recovered server sends its copy at once, although its job is manual."""
+        """The destinations are asked in turn, and at the second one this server has really been recovered."""
+        def states():
+            return [each["state"] == "superseded" for each in self.json("status")["config_copy"]["destinations"]]
+        second = self.root / "second"
+        run("install", "-d", "-odaemon", "-m700", second)
+        self.text("backup", "add", "later", "luns=disk", f"to={second}", "manual=on")
+        self.stop()
         [own] = self.copies(self.repository)
-        other = self.repository / f".holdfast-config-{'f' * 16}-{1 << 32:016x}-{1:016x}.json"
-        run("cp", "-a", own, other)
-        other.write_text(seal(json.loads(own.read_text()) | {"server": "f" * 16, "recovered": 1 << 32}))
-        self.lose()
-        self.recover(self.data, RESTARTED)
-        soon(lambda: len(self.copies(self.repository)) == 3)
-        self.assertNotIn("taken over", self.holdfast("status").out)
+        copy = json.loads(own.read_text())
+        for directory, server in (self.repository, "f" * 16), (second, copy["server"]):
+            other = directory / f".holdfast-config-{server}-{1 << 32:016x}-{1:016x}.json"
+            run("cp", "-a", own, other)
+            other.write_text(seal(copy | {"server": server, "recovered": 1 << 32}))
+        self.start_daemon()
+        soon(lambda: states()[1])
+        self.assertEqual(states(), [False, True])
 
     def test_starting_over_with_the_forgotten_drive(self):
         self.text("lun", "add", "kvm", "newer", "size=1M")

@@ -47,6 +47,8 @@ class Share(RecoverTest):
 
     def test_root_squash_and_another_user_id(self):
         listed = self.json("backup", "list", self.to)
+        for version in listed["versions"]:
+            version.pop("expiring", None)  # only a daemon knows the job's rules
         self.lose("data/second.img")
         self.squash_root(self.to)
         self.assertEqual(self.json("backup", "list", self.to), listed)
