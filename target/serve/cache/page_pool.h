@@ -16,8 +16,11 @@
 #define PAGE_POOL_MAX (UINT64_C(64) << 30)
 enum {
 	READ_CACHE_SHARE = 4, /* the pool gets this part of the memory */
-	/* With less, the buffers of read-ahead, which the kernel cannot take, may end the daemon. */
-	READ_CACHE_LEAST_MEMORY = 512 << 20,
+	/*
+	 * With less, the read-ahead of a LU's streams displaces itself, and its buffers, which the
+	 * kernel cannot take, may get the daemon killed.
+	 */
+	READ_CACHE_LEAST_MEMORY = 1 << 30,
 };
 
 /* The data of one store. */
