@@ -114,7 +114,8 @@ static bool keep_if_served(struct txn *t, json_t *result)
 
 		pending = txn_string_is(status, "state", "opening") ||
 			  txn_string_is(status, "state", "no_answer");
-		if (txn_string_is(status, "state", "hung"))
+		if (txn_string_is(status, "state", "hung") ||
+		    txn_string_is(status, "state", "io_errors"))
 			txn_fail_advice(
 				&t->error, TXN_BACKEND,
 				"the log says why; check the destination, or open another version",
