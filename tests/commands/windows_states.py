@@ -487,6 +487,29 @@ class OutdatedDevices(States, windows_fixture.Server):
             self.fault.rename(self.file)
 
 
+class Incomplete(States, windows_fixture.Server):
+    def test_a_disk_that_is_served_early(self):
+        """A damaged block of the backup keeps it incomplete."""
+        self.file.write_bytes(bytes(1 << 19) + b"\1" * (1 << 16) + bytes(7 << 16))
+        self.serve()
+        self.run_command("backup add job luns=disk to={dir}/backups manual=on")
+        self.run_command("backup run job")
+        [image] = self.dir.glob("backups/disk/*.qcow2")
+        image.write_bytes(image.read_bytes().replace(b"\1" * (1 << 16), b"\7" * (1 << 16)))
+        with self.step(Disk.FAILS):
+            self.run_command("lun offline --force disk")
+            self.file.unlink()
+            self.run_command("backup restore --force --serve-early job disk", status=1)
+        self.leave(self.command("lun online --force disk"))
+        for event in self.upgrade, self.restart:
+            with self.step():
+                event()
+            self.assertIsNotNone(self.luns()["disk"]["restore"])
+        with self.step():
+            self.run_command("backup resume --accept-data-loss disk")
+        self.assertIsNone(self.luns()["disk"]["restore"])
+
+
 class Plugin(States, windows_fixture.Server):
     def setUp(self):
         super().setUp()
