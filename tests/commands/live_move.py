@@ -290,6 +290,7 @@ class Files(LiveTest):
             return [problem["text"] for problem in self.json("problem", "list")["problems"]]
         self.recover(self.mapping)
         self.text("config", "set", "--force", f"data_dir={self.data}")
+        soon(lambda: self.request(cmd="status")["config_copy"]["current"])  # which the daemon also writes there
         shutil.rmtree(self.data)
         soon(lambda: problems() == [f"data_dir {self.data} is missing"])
         self.assertNotEqual(self.holdfast("backup", "open", "--force", "job", "disk", "a").status, 0)

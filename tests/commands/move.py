@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """`holdfast storage replace` for disks that can still be read, wholly or in part. The bytes are right, or the administrator is told."""
+import contextlib
 import json
+import mmap
 import os
 import pathlib
 import random
@@ -20,6 +22,7 @@ from move_fixture import K, MoveTest
 from replace_fixture import EachFault, SmallDrives
 
 CONSENT = "--accept-data-loss"
+MAP_LOCKED = 0x2000
 
 
 class Healthy(MoveTest):
@@ -594,9 +597,12 @@ class OnFailingDevice(MoveTest):
         run("mount", "-o", "remount,ro", self.new)
         self.assertIn("Read-only", self.start(self.moved)["error"]["message"])
         run("mount", "-o", "remount,rw", self.new)
-        with open(self.drive.path, "rb", buffering=0) as device:
+        evict(self.drive.path)
+        with open(self.drive.path, "rb", buffering=0) as device, contextlib.ExitStack() as stack:
             os.posix_fadvise(device.fileno(), 0, 0, os.POSIX_FADV_RANDOM)
             device.read(4 * M)
+            # The kernel may reclaim idle pages at any time.
+            stack.enter_context(mmap.mmap(device.fileno(), 4 * M, mmap.MAP_SHARED | MAP_LOCKED, mmap.PROT_READ))
             self.drive.hang("read")
             command = self.in_background()
             soon(lambda: [path.read_bytes()[:4 * M] for path in self.new.glob("*.part-*")] == [self.expected[:4 * M]])
