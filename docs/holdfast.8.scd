@@ -520,7 +520,8 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 	overwritten. Otherwise it is added with its original identity, or as _NEW_ with a new one.
 	Overwriting any file, device or image needs *--force*. An existing file or device LUN gets the
 	WWID of the backup with *--with-wwid*. If the version's disk has been renamed, another disk
-	that now has the name _LUN_ is not overwritten, unless it is a copy of that disk.
+	that now has the name _LUN_ is not overwritten, unless it is a copy of that disk. To overwrite
+	the renamed disk itself, give its name as _NEW_, and *--online*.
 	*--salvage* writes zeroes for damaged blocks, and lists them. After *--rehearsal*, the disk
 	cannot continue these backups. *--online* and *--no-snapshot* are as for *snapshot rollback*,
 	and *--target* as for *snapshot clone*.

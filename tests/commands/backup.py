@@ -98,6 +98,16 @@ class Runs(WithVersion):
         self.assertEqual([(v["lun"], v["name"]) for v in self.json("backup", "list", "job")["versions"]],
                          [("disk", self.first), ("disk", self.newest), ("log", self.newest)])
 
+    def test_a_renamed_disk_is_restored_in_place(self):
+        saved = dict(self.pages)
+        self.write(1, 2)
+        self.text("backup", "restore", "--force", "--online", "job", "disk", "copy")
+        self.text("lun", "rename", "--force", "disk", "renamed")
+        for words in ("renamed",), ("copy", "--online"):
+            self.fails("there is a LUN", "backup", "restore", "--force", self.to, "disk", *words)
+        self.text("backup", "restore", "--force", "--online", self.to, "disk", "renamed")
+        self.assert_data(self.disk, saved)
+
     def test_rename_and_remove(self):
         for command in ("lun", "delete", "disk"), ("lun", "remove", "disk"), ("target", "remove", "kvm"):
             self.assertIn("in the backup job", self.refused(1, "refused", *command, "--force"))

@@ -212,7 +212,8 @@ class Restores(OutcomeTest):
         self.back_up("sql")
         [image] = ROOT.glob("mnt/outcomes/sql/*.qcow2")
         image.write_bytes(image.read_bytes().replace(b"\1" * 512, b"\7" * 512))  # so the restore cannot end
-        in_root("sh", "-c", "! holdfast backup restore --force --online --no-snapshot --serve-early job sql")
+        holdfast("lun", "offline", "--force", "sql")
+        in_root("sh", "-c", "rm /srv/holdfast/sql.img; holdfast backup restore --force --serve-early job sql 2>&1 | grep 'are damaged'")
         self.visit("disks/sql")
         ui.sees("the disk needs its backup", "sql")
         ui.sees("Only disks on slow drives", "sql")
@@ -227,7 +228,7 @@ class Restores(OutcomeTest):
         ui.menu("Move to new storage", "vms")
         ui.fill({"New storage for vms": "Another directory or device"})
         ui.review({"Directory or device": "/srv/new", "Restore the backups instead of copying": True, "Accept doubts": True})
-        self.assertRegex(ui.text(), f"(?s)goes offline for a.*the backup of .*{AGE}.*All later writes are lost.*being written by a")
+        self.assertRegex(ui.text(), f"(?s)being written by a.*goes offline for a.*the backup of .*{AGE}.*All later writes are lost")
         self.assertFalse(ui.can_click("Move"))
         ui.look("move-in-use")
 

@@ -377,7 +377,9 @@ static bool prepare_lun(struct txn *t, void *arg)
 	s->fill.mode = *s->cloning ? FILL_RESUMED : FILL_IN_PLACE;
 	if (!identify_version(t, s))
 		return false;
-	if (s->fill.mode == FILL_IN_PLACE && is_copy(r))
+	/* --online says that an existing LUN is meant: the version's own disk under its new name. */
+	if (s->fill.mode == FILL_IN_PLACE && is_copy(r) &&
+	    !(r->online && !strcmp(s->original, r->name)))
 		return txn_fail_advice(&t->error, TXN_EXISTS, "choose another name",
 				       "there is a LUN %s already", r->name) ||
 		       txn_blame(&t->error, "name");
@@ -553,7 +555,7 @@ bool txn_restore(struct txn *t, const char *path, const struct txn_options *opti
 			      { r->name, &s, prepare_lun, fill_lun, is_same_lun, finish_lun },
 			      .stored = r->lun,
 			      .path = path };
-	const bool takes_offline = r->online && !is_copy(r) && (options->force || options->dry_run);
+	const bool takes_offline = r->online && (options->force || options->dry_run);
 
 	txn_init(t, options);
 	if (load_versions(&s, options->dry_run && !r->serve_early, &t->error) &&
