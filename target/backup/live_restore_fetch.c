@@ -351,6 +351,8 @@ static bool copy_all(struct live_restore *r)
 		await_retry(r, only_damage_left	    ? RETRY_DAMAGED_MS
 			       : err || state.error ? RETRY_MS
 						    : POLL_MS);
+		if (only_damage_left) /* a connection keeps its verdict on the tables */
+			restore_link_close(&f->link);
 		if (zero_if_accepted(r))
 			set_stalled(r, false);
 	}

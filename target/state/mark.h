@@ -59,7 +59,7 @@ void mark_keeper(char out[MARK_KEEPER_MAX + 1], const char *state_dir);
  * or another -errno. May block.
  */
 int mark_get(const char *path, const char *state_dir, struct disk_mark *m, bool *copied);
-/* Whether the disk has no mark, or one that says so. An unreadable mark counts as served. May block. */
+/* True without a mark, or if that says so. An unreadable mark counts as served. May block. */
 bool mark_was_never_served(const char *path, const char *state_dir);
 /* Whether this result of mark_get() leaves open if the disk has a valid mark. */
 bool mark_is_unread(int err);

@@ -452,6 +452,16 @@ class Syncs(Injected, EarlyTest):
         self.text(*line)
         self.assert_completes()
 
+    def test_a_table_that_could_not_be_read_once(self):
+        self.begin(online=False).kill()
+        self.stop()
+        self.set_link()
+        self.injector.arm(FAIL, 4, "pread .qcow2")  # the headers come first
+        self.start_daemon()
+        soon(lambda: not self.restore() or self.restore()["stalled"])
+        self.assertEqual([self.restore()[key] for key in ("state", "done")], ["damaged", 0])
+        self.assert_completes()
+
     def test_no_fetch_overwrites_what_a_host_is_writing(self):
         self.text("lun", "set", "--force", "disk", "engine=workers")  # whose calls can be held
         self.begin().kill()

@@ -377,7 +377,7 @@ static bool prepare_lun(struct txn *t, void *arg)
 	s->fill.mode = *s->cloning ? FILL_RESUMED : FILL_IN_PLACE;
 	if (!identify_version(t, s))
 		return false;
-	/* --online says that an existing LUN is meant: the version's own disk under its new name. */
+	/* With --online, the version's own disk may be meant, under its new name. */
 	if (s->fill.mode == FILL_IN_PLACE && is_copy(r) &&
 	    !(r->online && !strcmp(s->original, r->name)))
 		return txn_fail_advice(&t->error, TXN_EXISTS, "choose another name",
