@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "target/backup/live_restore_parts.h"
@@ -47,15 +48,31 @@ static int is_incomplete_file(const struct snapshot_set *s, struct error *e)
 	return found == -ENOENT ? 0 : found;
 }
 
+/* Whether the same command has made the file, and was interrupted before the LUN was served. */
+static bool is_own_attempt(const struct snapshot_set *s)
+{
+	struct incomplete_header header;
+	struct restore_source source;
+	struct stat st;
+	const int fd = s->l->cloning ? open(s->l->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+
+	if (fd < 0)
+		return false;
+	const bool is_read =
+		!fstat(fd, &st) && !incomplete_file_read(fd, (uint64_t)st.st_size, &header);
+
+	close(fd);
+	return is_read && !restore_source_parse(header.source, &source) &&
+	       !strcmp(source.cloning, s->l->cloning) &&
+	       mark_was_never_served(s->l->path, s->state_dir);
+}
+
 /* A file that lacks data can neither be compared with the version nor be kept as a snapshot. */
 static int check_abandoning(const struct snapshot_job *j, struct error *e)
 {
 	const struct snapshot_set *s = j->rq.sets[0];
 
-	/* The same command was interrupted before the LUN could be served. */
-	if (s->l->cloning && mark_was_never_served(s->l->path, s->state_dir))
-		return 0;
-	if (j->rq.overwrite && j->rq.no_snapshot)
+	if (is_own_attempt(s) || (j->rq.overwrite && j->rq.no_snapshot))
 		return 0;
 	return error_set(e, -EINPROGRESS, ERROR_REFUSED,
 			 "wait until it has all its data, or discard it (--force --no-snapshot)",
@@ -81,6 +98,7 @@ static int pin_version(struct beginning *b, struct error *e)
 	(void)snprintf(source->to, sizeof(source->to), "%s", t->to);
 	(void)snprintf(source->directory, sizeof(source->directory), "%s", t->directory);
 	(void)snprintf(source->version, sizeof(source->version), "%s", t->version);
+	(void)snprintf(source->cloning, sizeof(source->cloning), "%s", s->l->cloning ?: "");
 	(void)snprintf(source->pin, sizeof(source->pin), PIN_PREFIX "%06u",
 		       (unsigned)(snapshot_random() % 1000000));
 	err = restore_source_text(source, b->trailer);

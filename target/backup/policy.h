@@ -25,12 +25,12 @@ void policy_describe(const json_t *versions, json_t *v, const char *lun, bool is
 /*
  * Returns a new array with the names of the versions (repository/versions.h) that no rule keeps.
  * Only periods that have a version count, so nothing expires while backups fail. Held versions
- * never expire.
+ * never expire, nor those that a temporary LUN serves.
  */
-json_t *policy_expired(const struct config_backup *b, const json_t *versions);
+json_t *policy_expired(const struct config *cfg, const struct config_backup *b,
+		       const json_t *versions);
 /* The same after a further run at that time, which continues the series. */
-json_t *policy_expiring(const struct config_backup *b, json_t *versions, int64_t time);
-/* Removes the versions that a temporary LUN serves from such names. */
-void policy_spare_opened(const struct config *cfg, const json_t *versions, json_t *names);
+json_t *policy_expiring(const struct config *cfg, const struct config_backup *b, json_t *versions,
+			int64_t time);
 
 #endif

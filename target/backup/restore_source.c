@@ -30,8 +30,9 @@ enum {
 static const struct member {
 	const char *name;
 	size_t offset, size;
-} members[] = { MEMBER(disk),	 MEMBER(to),	 MEMBER(directory), MEMBER(uuid),
-		MEMBER(version), MEMBER(digest), MEMBER(pin),	    {} };
+} members[] = { MEMBER(disk), MEMBER(to),      MEMBER(directory),
+		MEMBER(uuid), MEMBER(version), MEMBER(digest),
+		MEMBER(pin),  MEMBER(cloning), {} };
 
 static json_t *encode(const struct restore_source *s)
 {

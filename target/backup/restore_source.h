@@ -26,6 +26,7 @@ struct restore_source {
 	char directory[LU_NAME_MAX + 1];
 	char uuid[40]; /* as in the manifest; it finds a directory that was renamed */
 	char version[VERSION_NAME_MAX], digest[33], pin[VERSION_NAME_MAX];
+	char cloning[21]; /* the LUN's key at that time, by which a repeat knows its own file */
 };
 
 /* These two are pure. -EBADMSG: the text is damaged; -EPROTONOSUPPORT: it has a later format. */

@@ -136,9 +136,19 @@ class Served(EarlyTest):
         self.text("backup", "remove", "job")
         self.text("lun", "remove", "--force", "disk")
         self.set_link()
-        for words in ("disk",), ("disk", "--serve-early"), ("disk", "other", "path=disk.img", "--serve-early"):
-            self.fails("still being restored", "backup", "restore", self.to, *words)
-            self.assertEqual(self.disk.read_bytes()[:PAGE], self.pages[0])
+        for _ in "with its mark", "without":
+            for words in ("disk",), ("disk", "--serve-early"), ("disk", "other", "path=disk.img", "--serve-early"):
+                self.fails("still being restored", "backup", "restore", self.to, *words)
+                self.assertEqual(self.disk.read_bytes()[:PAGE], self.pages[0])
+            for name in os.listxattr(self.disk):
+                os.removexattr(self.disk, name)
+
+    def test_an_existing_file_is_not_served_early(self):
+        other = self.disk.with_name("other.img")
+        other.write_bytes(b"\7" * self.SIZE)
+        shutil.chown(other, self.disk.owner())
+        self.fails("only a new file", "backup", "restore", "--force", "--serve-early", "job", "disk", "other", "path=other.img")
+        self.assertEqual(set(other.read_bytes()), {7})
 
     def test_a_damaged_trailer_is_named(self):
         self.begin().kill()

@@ -187,10 +187,7 @@ static enum snapshot_set_state state_of(struct snapshot_set *s)
 /* False: it is not stored, because any gateway may serve the LUN next. */
 static bool reclaimed_path(const struct snapshot_set *s, char out[PATH_MAX])
 {
-	char name[STATE_NAME_MAX];
-
-	state_name(name, s->uuid, "reclaimed");
-	snprintf(out, PATH_MAX, "%s/%s", s->state_dir, name);
+	state_path(s->state_dir, s->uuid, "reclaimed", out);
 	return !s->provider->remote;
 }
 
