@@ -10,7 +10,7 @@ import struct
 import subprocess
 
 from backup_fixture import BLOCK, DAY, FIRST_NIGHT, HOUR, M, PAGE, BackupTest, OnDevice, OnImage, frame, pages_of, run
-from command import HANG_S, IQN, PROGRAMS, main, soon
+from command import HANG_S, IQN, PROGRAMS, main, remove_in_use, soon
 from fixture import children
 from service import SECOND_PORT, STORED
 
@@ -387,7 +387,7 @@ class Damage(WithVersion):
     def test_a_lost_directory_is_in_the_status(self):
         self.fails("no such version", "backup", "verify", "job", "disk@20000101-000000")
         self.assertEqual(self.job()["state"], "ok")
-        shutil.rmtree(self.repository)
+        remove_in_use(self.repository)
         self.fails("No such file", "backup", "verify", f"{self.to}/", "disk")
         self.fails("No such file", "status", "--check")
 
@@ -586,7 +586,7 @@ class BareServer(WithVersion):
         for version in "0.3.1", "0.4.0", "0.4.1", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0":
             archive = STORED / f"{version}.backups.tar.xz"
             self.lose_server(bare=True)
-            shutil.rmtree(self.repository)
+            remove_in_use(self.repository)
             run("tar", "-C", self.dir, "-xf", archive, "backups")
             self.text("backup", "restore", self.to, "disk")
             self.assert_data(self.disk, self.pages)

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """As faults.py, for the commands that use a destination. The Nth call is one of the daemon or of `holdfast backup serve`."""
-import shutil
 
 from backup_fixture import BackupTest
-from command import main
+from command import main, remove_in_use
 from injector import MODES, Injected, sweep
 from power_cut import PowerCuts
 
@@ -13,7 +12,7 @@ class Cases:
 
     def start_anew(self):
         self.write_configuration()
-        shutil.rmtree(self.repository, ignore_errors=True)
+        remove_in_use(self.repository)
         self.lose_server(bare=False)
         self.pages = {}
         self.add_job("manual=on", "keep_last=2", "keep_daily=0", "keep_weekly=0")
@@ -188,7 +187,7 @@ class Power(Cases, BackupTest):
 
     def test_first_run(self):
         def command():
-            shutil.rmtree(self.repository)
+            remove_in_use(self.repository)
             return "run", "job", "--force"
 
         def check(succeeded):

@@ -6,7 +6,7 @@ import shutil
 
 from backup import WithVersion
 from backup_fixture import DAY, FIRST_NIGHT, HOUR, BackupTest, OnImage, run
-from command import main
+from command import main, remove_in_use
 from service import STORED
 
 
@@ -151,7 +151,7 @@ class Stored(BackupTest):
         self.assertEqual(written[0][2:], [(FIRST_NIGHT + 3, False, [clean]), (0, True, [clean, encrypted])])
         if os.getenv("HF_STORE") == "1":
             run("tar", "-C", self.dir, "-cJf", self.ARCHIVE.resolve(), "backups/disk")
-        shutil.rmtree(self.repository)
+        remove_in_use(self.repository)
         run("tar", "-C", self.dir, "-xf", self.ARCHIVE)
         self.assertEqual(self.contents(), written)
         self.assertEqual(list(self.versions().values()), ["ok", "held", "held", "ok"])

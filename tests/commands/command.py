@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -204,6 +205,11 @@ class Counts(unittest.TextTestResult):
     def addSubTest(self, test, subtest, err):
         super().addSubTest(test, subtest, err)
         self.passed += err is None
+
+
+def remove_in_use(directory):
+    """A running daemon may add, rename or remove a file there meanwhile, such as its configuration copy."""
+    soon(lambda: shutil.rmtree(directory, ignore_errors=True) or not directory.exists())
 
 
 def main():

@@ -8,7 +8,6 @@ import pathlib
 import random
 import re
 import select
-import shutil
 import signal
 import string
 import struct
@@ -18,7 +17,7 @@ from unittest import mock
 
 import nexus
 from backup_fixture import M, run
-from command import HANG_S, IQN, ISCSI_PORT, TARGET, main, soon
+from command import HANG_S, IQN, ISCSI_PORT, TARGET, main, remove_in_use, soon
 from injector import FAIL, HOLD, MODES, Injector, sweep
 from move_fixture import K, MoveTest
 from power_cut import PowerCuts
@@ -291,7 +290,7 @@ class Files(LiveTest):
         self.recover(self.mapping)
         self.text("config", "set", "--force", f"data_dir={self.data}")
         soon(lambda: self.request(cmd="status")["config_copy"]["current"])  # which the daemon also writes there
-        shutil.rmtree(self.data)
+        remove_in_use(self.data)
         soon(lambda: problems() == [f"data_dir {self.data} is missing"])
         self.assertNotEqual(self.holdfast("backup", "open", "--force", "job", "disk", "a").status, 0)
         self.data.mkdir(0o755)

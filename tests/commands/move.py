@@ -14,7 +14,7 @@ import time
 from unittest import mock
 
 from backup_fixture import M, run
-from command import HANG_S, PROGRAMS, main, soon
+from command import HANG_S, PROGRAMS, main, remove_in_use, soon
 from failing_disk import EVERYTHING, FailingDisk, evict, extents
 from hung_flush import stored_record
 from injector import HOLD, MODES, Injector
@@ -154,7 +154,7 @@ class Healthy(MoveTest):
             self.assertIn(f"data_dir: {self.data}\n", self.config.read_text())
             self.recover(f"{name}={self.new}/disks/{name}.img")
         self.assertIn(f"data_dir becomes {self.new}/disks", self.result["notes"])
-        shutil.rmtree(self.data)
+        remove_in_use(self.data)
         self.text("backup", "open", "--force", "job", "disk", "b")
         self.text("backup", "restore", "--force", "job", "second", "copy")
         self.assertEqual(self.states(), ["ready"] * 5)

@@ -4,14 +4,13 @@ import json
 import os
 import pathlib
 import re
-import shutil
 import socket
 import subprocess
 import time
 import urllib.request
 import uuid
 
-from command import HANG_S, IQN, TARGET, CommandTest, main, soon
+from command import HANG_S, IQN, TARGET, CommandTest, main, remove_in_use, soon
 from fixture import API_PORT
 from service import STORED
 
@@ -76,7 +75,7 @@ class Problems(CommandTest):
     def test_deleted_state_dir(self):
         soon((self.dir / "state/applied.yaml").exists)
         soon(lambda: self.json("status")["config_copy"]["current"])
-        shutil.rmtree(self.dir / "state")
+        remove_in_use(self.dir / "state")
         self.agree("critical", "state_dir_deleted")
         self.assertIn("no: state_dir ", self.holdfast("can-stop").out)
         self.assertIn("only until the next start", self.holdfast("problem", "ack", "state_dir_deleted").err)
