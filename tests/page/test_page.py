@@ -331,7 +331,7 @@ def test(b, daemon, home, pictures):
     check_snapshots(b, daemon, pictures)
     check_copy_offload(b)
 
-    ok("PREEMPT", hosts.tell("preempt 1 0 0x22 0x11") == "status 00")
+    ok("PREEMPT", hosts.tell("take 1 0 0x22 0x11") == "status 00")
     took = b.until(f"{text('.owner')} === 'hv2 (owner)'")
     ok("a PREEMPT shows", took is not None, b.js(text(".owner")))
     figure("web page, time until a PREEMPT shows", round((took or HANG_SECONDS) * 1000), "ms", 2000)

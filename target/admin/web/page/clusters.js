@@ -55,8 +55,7 @@ function memberText(node, lun, now) {
 	if (node.challenged) parts.push(`challenged the owner at ${clock(node.challenged, now.time)}`);
 	const how = parts.join(", ");
 	const out = now.preempted.find((host) => host.initiator === node.initiator && host.luns.includes(lun.name));
-	if (out?.abort) return { role: `fenced ${preemptionText(out, now)}`, how, mark: "✖", level: "critical" };
-	if (out) return { role: `preempted ${preemptionText(out, now)}`, how, mark: "–", level: "" };
+	if (out) return { role: `fenced ${preemptionText(out, now)}`, how, mark: "✖", level: "critical" };
 	const role = node.owner ? "owner" : node.keys ? "member" : "not registered";
 	if (node.keys && (!node.sessions || node.lost)) return { role, how, mark: "▲", level: "warning" };
 	return { role, how, mark: node.keys ? "✔" : "–", level: node.keys ? "good" : "" };

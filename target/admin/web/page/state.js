@@ -75,7 +75,7 @@ function showState(level, verdict, summary, problems) {
 
 // A fenced host and the change of an owner are no problems of the server, but they may be why somebody looks.
 function newsOf(now) {
-	const fenced = now.preempted.filter((host) => host.abort);
+	const fenced = now.preempted;
 	const hosts = fenced.length ? [{
 		key: "fenced",
 		level: "fenced",

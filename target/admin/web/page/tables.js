@@ -54,18 +54,15 @@ function pathStateOf(host, now) {
 function noteHosts(now) {
 	const nodes = now.witness.luns.filter((lun) => lun.known && lun.watched).flatMap((lun) => lun.nodes);
 	const preempted = (host) => [host.initiator, {
-		...host.abort ? { state: "fenced", level: "critical", order: 4 } : { state: "preempted", level: "", order: 1 },
-		why: preemptionText(host, now), luns: someOf(host.luns, "LUN"),
+		state: "fenced", level: "critical", order: 4, why: preemptionText(host, now), luns: someOf(host.luns, "LUN"),
 	}];
 	const listed = (now.hosts?.list ?? []).map((host) => [host.initiator, pathStateOf(host, now)]);
 	// Later entries win.
 	hostStates = new Map([
 		...listed,
-		...now.preempted.filter((host) => !host.abort).map(preempted),
-		...listed.filter(([, host]) => host.order),
 		...nodes.filter((node) => node.gone && !node.sessions && (node.keys || node.heartbeat)).map((node) => [node.initiator,
 			{ state: "disconnected", level: "warning", order: 3, why: `since ${clock(node.gone, now.time)}` }]),
-		...now.preempted.filter((host) => host.abort).map(preempted),
+		...now.preempted.map(preempted),
 	]);
 }
 
