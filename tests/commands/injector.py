@@ -21,6 +21,7 @@ def sweep(name, victims, try_fault, modes=None):
 
     Fails if a victim makes no call at all. It need not make a lookup.
     HF_STRIDE=K tries only each Kth N, and no lookups. HF_MODES=lookup tries only those. HF_CASE="daemon kill 17" tries one.
+    HF_FIRST=1 to K divides a whole sweep among K jobs with that stride.
     """
     if case := os.getenv("HF_CASE"):
         victim, mode, nth = case.split()
@@ -29,7 +30,7 @@ def sweep(name, victims, try_fault, modes=None):
     modes = modes or os.getenv("HF_MODES", "fail kill lookup" if STRIDE == 1 else "fail kill").split()
     for victim, mode in itertools.product(victims, modes):
         # The commands share most of their calls, so each begins at another one.
-        first = nth = 1 + zlib.crc32(f"{name} {MODES[mode]}".encode()) % STRIDE
+        first = nth = int(os.getenv("HF_FIRST", "0")) or 1 + zlib.crc32(f"{name} {MODES[mode]}".encode()) % STRIDE
         while try_fault(victim, mode, nth):
             nth += STRIDE
         assert nth > first or try_fault(victim, mode, 1) or mode == "lookup", f"{name}: no fault was injected: {victim} {mode}"
