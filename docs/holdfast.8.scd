@@ -915,6 +915,18 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	has *model*, *serial* and *lun* (each may be null), and *blank* (it is available, and samples
 	of it hold no data).
 
+*storage old-copies*
+	Lists the files that *storage replace* has left on the old storage, also those of deleted LUNs.
+	A file is left out if it has changed since, is a LUN's, or its drive is missing or hangs. The
+	record, _holdfast.yaml.old-copies_ beside the configuration, has the last 10,000 moves. The JSON
+	has *copies*, each with *path*, *lun* (its name at the move), *uuid*, *moved* (the time),
+	*used* (the file's bytes on the drive) and *snapshots* (their number).
+
+*storage delete* _FILE_ [*--dry-run*] [*--force*]
+	Destroys a file of that list, and the disk's snapshots in _FILE_.snapshots. It needs *--force*,
+	and is refused while a LUN uses those snapshots or another process has locked the file. The JSON
+	is the file's item of the list, with *dry_run*.
+
 *storage protect* [*--names-only*]
 	Keeps this server's LVM, md and udisks away from the hosts' data on LUNs with a path in _/dev_
 	and without a label.

@@ -31,7 +31,8 @@ CLOSING = {
 }
 # They use no LUN's storage, or have their own tests with a dead drive (replace.py).
 ELSEWHERE = {"backup add", "backup delete", "backup key", "backup serve", "snapshot receive", "snapshot base", "pr import",
-             "storage replace", "storage protect", "storage relabel", "backup open", "backup close"}
+             "storage replace", "storage old-copies", "storage delete", "storage protect", "storage relabel",
+             "backup open", "backup close"}
 CAUSE = ("Input/output error|Read-only file system|No such device|No such file|does not exist|has 0 bytes|is smaller than|"
          "last flush failed|there is no device|needs no adopting|is online, and only|cannot be read")
 

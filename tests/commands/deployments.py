@@ -22,6 +22,7 @@ NO_STEP = {
     "replaces the daemon": ["upgrade"],  # daemon/upgrade.sh, mock/upgrade.sh
     "has another answer in each": ["can-stop"],  # redundancy.py
     "only for a single server": ["storage replace", "backup open", "backup close", "backup resume"],  # replace.py, serve_early.py
+    "only after a move": ["storage old-copies", "storage delete"],  # old_copies.py
     "only for gateways": [f"cluster {word}" for word in "status move maintenance redefine forget convert export import".split()],
 }
 

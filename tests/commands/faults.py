@@ -107,6 +107,7 @@ WITHOUT_DAEMON = ("snapshot receive", "token ")  # it accesses no file for them
 ELSEWHERE = re.compile(r".* (list|show|status|history|export|log|explain|base|script)|status|history|top|help|complete|doctor|import .*|"
                        r"session close|notify test|initiator forget|can-stop|support|host (forget-)?paths|"
                        r"storage protect|"  # storage.py
+                       r"storage (old-copies|delete)|"  # old_copies.py
                        r"storage relabel|"  # label.py
                        r"host admit|"  # admission.py
                        r"problem (ack|unack)|"  # problems.py

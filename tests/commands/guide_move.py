@@ -22,6 +22,8 @@ class HealthyDisk(GuideTest):
         self.text("snapshot", "create", "csv1", "meanwhile")
         self.run_guide("move-disk", "snapshots")
         self.assertRegex(self.text("snapshot", "list", "csv1"), "(?s)before.*meanwhile")
+        self.run_guide("move-disk", "old-copy")
+        self.assertRegex(self.text("snapshot", "list", "csv1"), "(?s)before.*meanwhile")
 
 
 main()

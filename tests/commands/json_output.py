@@ -15,7 +15,7 @@ from command import HANG_S, IQN, PROGRAMS, CommandTest, main
 NO_RESULT = {"problem ack": "not_found", "problem unack": "not_found", "storage replace": "not_found",
              "job cancel": "not_found", "session close": "not_found", "lun adopt": "refused", "backup key": "refused",
              "backup delete": "not_found", "backup serve": "bad_argument", "notify test": "refused", "cluster redefine": "refused",
-             "cluster forget": "refused", "storage relabel": "refused", "backup resume": "refused"}
+             "cluster forget": "refused", "storage relabel": "refused", "backup resume": "refused", "storage delete": "not_found"}
 
 
 class EveryCommand:

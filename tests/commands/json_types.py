@@ -155,6 +155,7 @@ reload
 SERVER_QUERIES = """\
 history --load
 storage list
+storage old-copies
 backup list
 backup list job
 backup verify job
@@ -204,7 +205,7 @@ upgrade
 # Commands that answer with an error here, and their exit status.
 ERRORS = {"lun show nosuch": 1, "lun set disk iops=x": 2, "lun remove disk": 2, "lun adopt disk": 1, "job cancel 99": 1, "notify test": 1,
           "backup key job": 1, "backup delete --force job saved@20260101-000000": 1, "backup serve relative": 2,
-          "storage relabel disk": 1}
+          "storage relabel disk": 1, "storage delete --force /nosuch": 1}
 REQUESTS = [{"cmd": name} for name in (
     "status", "top", "problem list", "history", "target list", "host list", "host paths", "can-stop", "config show", "portal list",
     "session list", "lun list", "snapshot list", "backup list", "job list", "pr show", "pr history", "witness show", "witness log",

@@ -40,7 +40,8 @@ PRUNED = {"pr prune --dry-run disk": ["KEY, HOLDER, INITIATOR, ISID, GROUP, NOT 
 LOAD = {"history --load": ["TIME, IOPS, READ/S, WRITTEN/S, LATENCY, WORST, USED, LUN, HOST, GAP",
                            "LUN, IOPS, READ/S, WRITTEN/S, LATENCY, WORST, USED", "HOST, IOPS, READ/S, WRITTEN/S, LATENCY"]}  # in load.py
 JOBS = {"job list": ["JOB, KIND, LUNS, SNAPSHOT, CLONE, STARTED, DONE, TOTAL"]}  # jobs.py has it printed
-STORAGE = {"storage list": ["NAME, TYPE, SIZE, FREE, SYSTEM, PATH"]}  # storage.py has it printed
+STORAGE = {"storage list": ["NAME, TYPE, SIZE, FREE, SYSTEM, PATH"],  # storage.py has it printed
+           "storage old-copies": ["LUN, MOVED, USED, SNAPSHOTS, PATH"]}  # and guide_move.py this one
 GATEWAY = {"cluster status": ["GATEWAY, STATE, SINCE, LUNS, GROUPS, HOST, +TAKEOVER", "LUN, GATEWAY, MOVES TO, SIZE"]}
 
 

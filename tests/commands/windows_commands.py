@@ -102,7 +102,8 @@ GATEWAYS = [
 ELSEWHERE = {
     "it runs in windows_states.py": ("lun adopt",),
     "no daemon serves the disks yet": ("init", "recover", "import tgt", "import lio"),
-    "it only reads or writes files": ("snapshot receive", "snapshot base", "backup key", "backup serve", "storage protect"),
+    "it only reads or writes files": ("snapshot receive", "snapshot base", "backup key", "backup serve", "storage protect",
+                                      "storage old-copies", "storage delete"),
     "it writes only outside the LUN's data, and does not change the LUN": ("storage relabel",),
     "it only waits for a restore, or supplies its data (serve_early.py)": ("backup resume",),
     "it prints its own text": ("help", "complete"),

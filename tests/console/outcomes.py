@@ -303,6 +303,17 @@ class Moves(OutcomeTest):
         ui.sees("Hosts need no step")
         ui.sees("stay until you delete them: /srv/holdfast/vms.img")
         self.assertEqual(lun("vms")["backing_store"], "/srv/new/vms.img")
+        ui.reload()
+        ui.click("Disks")
+        ui.menu("Delete", "vms")
+        ui.sees("its old copy /srv/holdfast/vms.img stays")
+        ui.click("Cancel")
+        ui.look("old-copies")
+        ui.click("Delete", "Old copies")
+        ui.confirm("Delete", "vms")
+        ui.apply("Delete")
+        ui.loses("Old copies")
+        self.assertEqual([(ROOT / f"srv/{drive}/vms.img").exists() for drive in ("holdfast", "new")], [False, True])
 
     def test_restores_after_all_disks_have_left_the_old_drive(self):
         ui, host = self.ui, self.connect("b")

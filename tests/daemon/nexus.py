@@ -17,6 +17,7 @@ answers each with a line. At the end of its input it goes away without logging o
     register S LUN KEY              PERSISTENT RESERVE OUT by session number S: the SCSI status
     reserve S LUN KEY TYPE
     preempt S LUN KEY OTHER         PREEMPT AND ABORT
+    preempt-plain S LUN KEY OTHER   PREEMPT, with which Windows fences
     take S LUN KEY OTHER            PREEMPT
     clear S LUN KEY
     storm S LUN N KEY               registers so often, with keys KEY, KEY + 1, ...; the last key
@@ -256,6 +257,7 @@ COMMANDS = {
     "register": lambda key: pr_out(6, 0, "0", key),
     "reserve": lambda key, kind: pr_out(1, int(kind), key, "0"),
     "preempt": lambda key, other: pr_out(5, 5, key, other),
+    "preempt-plain": lambda key, other: pr_out(4, 5, key, other),
     "take": lambda key, other: pr_out(4, 5, key, other),
     "clear": lambda key: pr_out(3, 0, key, "0"),
     "write": lambda size: (struct.pack(">BBIBHB", 0x2a, 0, 0, 0, 1, 0), bytes(int(size))),

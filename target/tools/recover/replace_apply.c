@@ -5,6 +5,7 @@
 #include <sys/file.h>
 
 #include "target/config/config_backup.h"
+#include "target/tools/recover/old_copies.h"
 #include "target/tools/recover/replace_steps.h"
 #include "target/tools/txn/in_use.h"
 
@@ -181,6 +182,29 @@ static void replace_disks(struct replacement *p, json_t *failures)
 		}
 }
 
+/* The move has succeeded even without this record. */
+static void record_old_copies(const struct replacement *p)
+{
+	const struct recover *r = p->r;
+	struct txn_error e = { TXN_OK };
+	struct old_copies copies;
+	const bool is_loaded = old_copies_load(r->config, &copies, &e);
+	bool has_grown = false;
+
+	for (const struct replace_disk *d = p->disks; is_loaded && d < p->disks + p->n; d++) {
+		const struct config_lun *l = config_lun_named(r->cfg, d->name);
+
+		if (d->moves && d->filled && l && !l->cloning && !strcmp(l->path ?: "", d->path) &&
+		    strcmp(d->old_path, d->path) != 0)
+			has_grown |=
+				old_copies_add(&copies, d->name, d->uuid, d->old_path, d->inode);
+	}
+	if (!is_loaded || (has_grown && !old_copies_store(r->config, &copies, &e)))
+		p->dialog->warn(r->daemon->arg, e.message);
+	old_copies_free(&copies);
+	txn_error_free(&e);
+}
+
 static void apply_plan(struct replacement *p)
 {
 	struct recover *r = p->r;
@@ -195,6 +219,8 @@ static void apply_plan(struct replacement *p)
 	failures = json_array();
 	replace_disks(p, failures);
 	store_plan(p); /* with the states, which a repeat reports again */
+	if (r->cfg)
+		record_old_copies(p);
 	if (r->cfg && !json_array_size(failures))
 		replace_update_tokens(r, true);
 	recover_end_serving(r, r->daemon, failures);

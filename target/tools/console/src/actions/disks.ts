@@ -88,8 +88,7 @@ const removeDisk = ({ name, backing_store: store }: Lun): Form => ({
 
 const deleteDisk = ({ name }: Lun): Form => ({
 	title: `Delete ${name}`, verb: "Delete", confirm: name,
-	text: "This destroys its data and snapshots. If the disk was moved, its copy and snapshots on the old storage stay. "
-		+ "First remove the disk on each host.",
+	text: "This destroys its data and snapshots. First remove the disk on each host.",
 	command: () => ({ name: "lun delete", options: ["--force"], args: [name] }),
 	goTo: toList,
 });

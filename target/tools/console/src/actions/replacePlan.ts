@@ -96,5 +96,6 @@ export function nextSteps(result: Change) {
 		disks.every(disk => disk.stays_online) ? "Hosts need no step." : "If a disk is still offline, bring it online.",
 		hasOlderData && AFTER_OLDER_DATA,
 		moved.length > 0 && `The old data and its snapshots stay until you delete them: ${some(moved.map(disk => disk.old_path))}.`,
+		moved.some(disk => !disk.old_path.startsWith("/dev/")) && "The page Disks lists old files under Old copies.",
 	].filter(Boolean).join("\n");
 }

@@ -11,6 +11,7 @@ import { PageLink } from "../widgets/links";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
 import { State } from "../widgets/State";
+import { OldCopies } from "./OldCopies";
 
 export const limitsText = ({ limits: { iops, bandwidth } }: Lun) =>
 	[iops && `${iops.toLocaleString()} IOPS`, bandwidth && `${size(bandwidth)}/s`].filter(Boolean).join(", ") || "None";
@@ -42,10 +43,13 @@ function DiskList({ luns, temporary }: { luns: Lun[]; temporary: TemporaryDisk[]
 }
 
 export const DisksPage = ({ temporary }: { temporary: TemporaryDisk[] }) => (
-	<Section title="Disks" actions={<Actions isPrimary buttons={{ "Add disk": addDisk }} />}>
-		<p className="subtle">Select a disk for its snapshots and reservations. Latency is the average of the last minute.</p>
-		<Loaded query={useLuns()}>
-			{({ luns }) => <DiskList luns={luns} temporary={temporary} />}
-		</Loaded>
-	</Section>
+	<>
+		<Section title="Disks" actions={<Actions isPrimary buttons={{ "Add disk": addDisk }} />}>
+			<p className="subtle">Select a disk for its snapshots and reservations. Latency is the average of the last minute.</p>
+			<Loaded query={useLuns()}>
+				{({ luns }) => <DiskList luns={luns} temporary={temporary} />}
+			</Loaded>
+		</Section>
+		<OldCopies />
+	</>
 );
