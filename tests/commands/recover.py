@@ -332,7 +332,7 @@ class Backups(RecoverTest):
         self.recover(self.data, RESTARTED)
         self.assertEqual((self.values(), self.same_wwids(), self.login("b")), ([2, 2, 2], list(NUMBERS), None))
 
-    def lose_the_first_server_after_a_trial(self, trial, *options):
+    def lose_the_first_server_after_a_trial(self, trial, *options, job="job", prepare=lambda: None):
         """Another server recovers it and is given up. The first one then saves the value 7."""
         own, aside = ("etc", "run", "state", "state.disks", "data"), self.dir / "aside"
         self.stop()
@@ -349,20 +349,51 @@ class Backups(RecoverTest):
             (aside / name).rename(self.root / name)
         run("chown", "-R", "daemon", self.repository)
         self.start_daemon()
+        prepare()
         session = self.login("a")
         self.fill(session, 7)
         session.s.close()
         time.sleep(1)
-        self.text("backup", "run", *options, "job")
+        self.text("backup", "run", *options, job)
         self.lose("data")
-        self.recover(self.repository, RESTARTED)
+
+    def assert_the_first_server_returns(self, *sources):
+        self.recover(*sources or [self.repository], RESTARTED)
         self.assertEqual(self.values()[:2], [7, 7])
 
     def test_a_trial_takeover_without_a_backup(self):
         self.lose_the_first_server_after_a_trial(lambda: None)
+        self.assert_the_first_server_returns()
 
     def test_the_first_server_takes_its_backups_back_after_a_trial(self):
         self.lose_the_first_server_after_a_trial(lambda: self.text("backup", "run", "job"), "--force")
+        self.assert_the_first_server_returns()
+
+    def add_second_job(self, luns):
+        nas = self.root / "nas"
+        run("install", "-d", "-odaemon", "-m700", nas)
+        self.text("backup", "add", "nas", f"luns={luns}", f"to={nas}", "manual=on", "secrets=on")
+        return nas
+
+    def test_the_newest_versions_are_not_ignored_unasked(self):
+        nas = self.add_second_job("disk,second")
+        self.lose_the_first_server_after_a_trial(lambda: self.text("backup", "run", "job"), job="nas")
+        self.is_refused("If the takeover was only a trial", self.repository, nas)
+        first = max(copy["generation"] for path in self.copies(nas) if not (copy := json.loads(path.read_text()))["recovered"])
+        self.assert_the_first_server_returns(nas, self.repository, f"--generation={first}")
+
+    def test_a_trial_counts_only_for_the_disks_that_it_has_saved(self):
+        def trial():
+            self.text("backup", "set", "job", "luns=disk")
+            self.text("backup", "run", "job")
+
+        def add_disk():
+            self.text("lun", "add", "kvm", "extra", "size=1M")
+            self.text("backup", "set", "nas", "luns=second,extra")
+        nas = self.add_second_job("second")
+        self.lose_the_first_server_after_a_trial(trial, job="nas", prepare=add_disk)
+        self.recover(self.repository, nas, RESTARTED)
+        self.assertEqual((self.values()[:2], "extra is left out" in str(self.result["notes"])), ([1, 7], True))
 
     def test_another_server_at_the_destination_has_not_taken_over(self):
         """The destinations are asked in turn, and at the second one this server has really been recovered."""
