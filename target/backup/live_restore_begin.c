@@ -11,6 +11,7 @@
 #include "target/backup/repository/pin.h"
 #include "target/backup/request.h"
 #include "target/runtime/base/hex.h"
+#include "target/runtime/base/json.h"
 #include "target/state/mark.h"
 
 struct beginning {
@@ -136,19 +137,23 @@ int live_restore_begin(struct request_task *t, struct snapshot_reader *reader,
 	struct snapshot_job *j = t->destination.job;
 	struct snapshot_set *s = j->rq.sets[0];
 	const bool has_source = s->restore != SNAPSHOT_RESTORE_NONE;
-	const int abandons =
-		s->l->path && (has_source || j->rq.serve_early) ? is_incomplete_file(s, e) : 0;
+	const bool is_live = has_source || j->rq.serve_early;
+	/* Any existing file may be incomplete. An ordinary restore names its other errors itself. */
+	const int found = s->l->path ? is_incomplete_file(s, is_live ? e : &(struct error){}) : 0;
+	const int abandons = is_live ? found : found > 0;
 	int err = abandons > 0 ? check_abandoning(j, e) : abandons;
 
 	if (!err && j->rq.serve_early)
 		err = pin_version(b, e);
 	if (err || (j->rq.dry_run && abandons))
 		return err;
-	if (j->rq.dry_run || !(has_source || j->rq.serve_early))
+	if (j->rq.dry_run || !(is_live || abandons))
 		return s->provider->restore(j, b->reader, e);
 	err = replace_source(b, abandons, e) ?: s->provider->restore(j, b->reader, e);
 	if (!b->reader->deferred)
 		return err;
+	if (!err && !is_incomplete_file(s, &(struct error){})) /* it was restored in place */
+		json_put_bool(j->output, "complete", true);
 	/* After an error the file may exist all the same. */
 	if (!err || (b->has_record && is_incomplete_file(s, &(struct error){})))
 		s->restore = SNAPSHOT_RESTORE_INCOMPLETE;

@@ -400,6 +400,24 @@ class TwoDestinations(Injected, JobTest):
         self.assert_all_good()
         self.assertEqual(self.warnings(), [])
 
+    def test_runs_to_one_destination_take_turns(self):
+        """The run of `far` keeps the destination that it began with."""
+        self.use_reflinks()
+        self.addCleanup(self.injector.disarm)
+        self.hold_far_job()
+        self.text("backup", "set", "far", f"to={self.dir}/elsewhere")
+        self.text("backup", "add", "heir", "luns=disk", f"to={self.dir}/far")
+        # The timer that starts this job has also checked `heir`.
+        self.add_lun("spare")
+        self.text("backup", "add", "probe", "luns=spare", f"to={self.dir}/spare")
+
+        def jobs():
+            return {job["name"]: (job["state"], job["running"]) for job in self.request(cmd="backup list")["jobs"]}
+        soon(lambda: jobs()["probe"] == ("ok", False))
+        self.assertEqual(jobs()["heir"], ("none", False))
+        self.injector.disarm()
+        soon(lambda: jobs()["heir"] == ("ok", False))
+
     def test_without_reflinks_they_take_turns(self):
         """A second snapshot would be a full copy."""
         self.mount(self.dir / "data/small", "64M")

@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import struct
@@ -137,18 +138,47 @@ class Served(EarlyTest):
         self.text("lun", "remove", "--force", "disk")
         self.set_link()
         for _ in "with its mark", "without":
-            for words in ("disk",), ("disk", "--serve-early"), ("disk", "other", "path=disk.img", "--serve-early"):
+            for words in ("disk",), ("disk", "--serve-early"), ("disk", "other", "path=disk.img", "--serve-early"), ("disk", "--force"):
                 self.fails("still being restored", "backup", "restore", self.to, *words)
                 self.assertEqual(self.disk.read_bytes()[:PAGE], self.pages[0])
             for name in os.listxattr(self.disk):
                 os.removexattr(self.disk, name)
 
-    def test_an_existing_file_is_not_served_early(self):
+    def test_another_disk_is_restored_to_an_incomplete_file(self):
+        self.text("lun", "add", "kvm", "other", f"size={self.SIZE}")
+        self.text("backup", "set", "job", "luns=disk,other")
+        self.text("backup", "run", "job")
+        self.begin().kill()
+        self.log_out()
+        self.text("backup", "remove", "job")
+        self.text("lun", "remove", "--force", "disk")
+        self.set_link()
+        for name in os.listxattr(self.disk):
+            os.removexattr(self.disk, name)
+        line = "backup", "restore", "--force", self.to, "other", "third", "path=disk.img"
+        self.fails("still being restored", *line)
+        self.text(*line, "--no-snapshot")
+        self.assertEqual((self.disk.stat().st_size, self.luns()["third"]["restore"]), (self.SIZE, None))
+
+    def test_an_existing_file_is_restored_in_place(self):
         other = self.disk.with_name("other.img")
         other.write_bytes(b"\7" * self.SIZE)
         shutil.chown(other, self.disk.owner())
-        self.fails("only a new file", "backup", "restore", "--force", "--serve-early", "job", "disk", "other", "path=other.img")
-        self.assertEqual(set(other.read_bytes()), {7})
+        done = self.holdfast("backup", "restore", "--force", "--serve-early", "job", "disk", "other", "path=other.img")
+        self.assertRegex(done.out + done.err, r"(?s)^(?!.*served now).*restored LUN other")
+        self.assert_data(other, self.pages)
+
+    def test_a_repeat_without_the_option_waits_too(self):
+        """The key `cloning` is as after a command that was interrupted just before it could serve the LUN."""
+        self.begin(online=False).kill()
+        key = json.loads(next(self.dir.glob("state/*.restoring")).read_text())["cloning"]
+        self.config.write_text(re.sub(r"online: (false|off|no)", rf"\g<0>, cloning: {key}", self.config.read_text()))
+        self.text("reload", "--force")
+        self.set_link("away")
+        command = self.start("backup", "restore", self.repository, "disk")
+        self.await_line(command, "Connection refused")
+        self.set_link()
+        self.assertEqual((self.outcome(command)[0], self.disk.stat().st_size), (0, self.SIZE))
 
     def test_a_damaged_trailer_is_named(self):
         self.begin().kill()
@@ -461,6 +491,16 @@ class Syncs(Injected, EarlyTest):
         soon(lambda: self.disk.stat().st_size == self.SIZE)
         self.text(*line)
         self.assert_completes()
+
+    def test_a_new_lun_is_complete_before_the_repeat_of_a_failed_command(self):
+        line = "backup", "restore", "--force", "--serve-early", "job", "disk", "other"
+        other = self.disk.with_name("other.img")
+        self.injector.arm(FAIL, 1, "rename .rollback")
+        self.assertEqual(self.holdfast(*line).status, 1)
+        self.injector.disarm()
+        soon(lambda: not other.exists() or other.stat().st_size == self.SIZE)
+        self.text(*line)
+        self.assert_data(other, self.pages)
 
     def test_a_table_that_could_not_be_read_once(self):
         self.begin(online=False).kill()

@@ -33,7 +33,7 @@ static json_t *describe_missing(const char *lun, const json_t *restore)
 	const json_t *ranges = json_object_get(restore, "missing");
 	const uint64_t bytes = json_get_int(restore, "total") - json_get_int(restore, "done");
 	json_t *lines = json_pack(
-		"[o]", json_sprintf("%" PRIu64 " bytes of %s %s:", bytes, lun,
+		"[o]", json_sprintf("%" PRIu64 " bytes of %s %s", bytes, lun,
 				    txn_string_is(restore, "state", "damaged")
 					    ? "are damaged in its backup"
 					    : "are missing, and its backup cannot be read"));

@@ -178,7 +178,9 @@ static json_t *default_keys(const struct sequence *s, const uint8_t new_uuid[16]
 	json_object_set_new(keys, image ? "image" : "path",
 			    json_sprintf("%s%s", r->name, image ? "" : ".img"));
 	json_put_string(keys, "uuid", json_get_text(s->manifest, "uuid"));
-	if (is_copy(r)) {
+	/* With the version's UUID it is the same disk, of which hosts may have old devices. */
+	if (is_copy(r) &&
+	    strcasecmp(given_key(r, "uuid") ?: "", json_get_text(s->manifest, "uuid"))) {
 		json_put_uuid(keys, "uuid", new_uuid);
 		json_put_string(keys, "origin", *s->original ? s->original : r->lun);
 	}
@@ -496,6 +498,8 @@ static void describe_loss(struct txn *t, const struct sequence *s)
 
 static void describe_outcome(struct txn *t, const struct sequence *s)
 {
+	s->r->serve_early &=
+		!json_is_true(json_object_get(json_object_get(s->job, "output"), "complete"));
 	const char *name = s->r->name, *kept = json_get_text(s->job, "result"), *key;
 	const char *done = s->r->serve_early ? "began to restore" : "restored";
 	const bool dry_run = s->options->dry_run;
