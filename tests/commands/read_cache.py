@@ -20,7 +20,7 @@ SIZE, BYTES, HOT = 64 * M, 8192, 63 * M
 KEYS = {"disk": "", "direct": ", direct: on", "image": ", readonly: on"}
 
 
-class Cache(CommandTest):
+class SlowDriveTest(CommandTest):
     def setUp(self):
         self.need_mounts()
         super().setUp()
@@ -57,6 +57,20 @@ class Cache(CommandTest):
         with open(f"/sys/class/block/{os.path.basename(self.drive.device)}p1/stat", encoding="ascii") as counters:
             return int(counters.read().split()[0])
 
+
+class LittleMemory(SlowDriveTest):
+    """AddressSanitizer needs more address space."""
+
+    def make_daemon(self, environment=()):
+        super().make_daemon([*environment, "prlimit", f"--as={1535 * M}"])
+
+    def test_the_daemon_has_no_cache(self):
+        for offset in [*range(0, SIZE, M)] * 4:
+            self.read(offset)
+        self.assertEqual((self.json("status")["read_cache"]["max_bytes"], self.cache()["bytes"]), (0, 0))
+
+
+class Cache(SlowDriveTest):
     def test_hits_are_counted_and_shown(self):
         self.warm_up()
         reads, hits = self.drive_reads(), self.cache()["hits"]

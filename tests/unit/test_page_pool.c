@@ -51,8 +51,8 @@ static void test_suspension_frees_all(void)
 
 static void test_little_memory_gets_no_cache(void)
 {
-	CU_ASSERT_EQUAL(page_pool_size_for(1023 << 20), 0);
-	CU_ASSERT_EQUAL(page_pool_size_for(1024 << 20), 256 << 20);
+	CU_ASSERT_EQUAL(page_pool_size_for(1535 << 20), 0);
+	CU_ASSERT_EQUAL(page_pool_size_for(1536 << 20), 384 << 20);
 }
 
 UNIT_MAIN("page_pool", UNIT(test_little_memory_gets_no_cache),

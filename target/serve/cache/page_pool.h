@@ -17,10 +17,10 @@
 enum {
 	READ_CACHE_SHARE = 4, /* the pool gets this part of the memory */
 	/*
-	 * With less, the read-ahead of a LU's streams displaces itself, and its buffers, which the
-	 * kernel cannot take, may get the daemon killed.
+	 * With less, the default budget for buffers may not fit (holdfast.yaml(5)), and the kernel
+	 * cannot take those. Read-ahead and cache hits make a slow drive's hosts use far more of them.
 	 */
-	READ_CACHE_LEAST_MEMORY = 1 << 30,
+	READ_CACHE_LEAST_MEMORY = 1536 << 20,
 };
 
 /* The data of one store. */
