@@ -12,7 +12,8 @@
 #include "target/runtime/base/write_all.h"
 
 enum {
-	COMMIT_MS = 2000, /* of blocks for which no host waits */
+	/* Of blocks for which no host waits. A sync stalls the copy; a crash only repeats it. */
+	COMMIT_MS = 30000,
 	RETRY_MS = 1000,
 };
 

@@ -57,7 +57,10 @@ class FullDisk(Restore):
 
     def test_with_idle_hosts(self):
         self.save(self.SIZE // M, M)
-        rounds = [(self.seconds("--serve-early"), self.seconds()) for _ in range(5)]
+        rounds = []
+        for _ in range(3):  # in both orders, because the speed of a drive drifts
+            first, ordinary, ordinary_again, last = (self.seconds(*["--serve-early"] * early) for early in (1, 0, 0, 1))
+            rounds += (first, ordinary), (last, ordinary_again)
         print("seconds, early and ordinary:", "; ".join(f"{early:.2f}, {ordinary:.2f}" for early, ordinary in rounds))
         self.report("time of an early restore / an ordinary one", statistics.median(a / b for a, b in rounds), 1.2)
 
