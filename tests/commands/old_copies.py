@@ -82,6 +82,11 @@ class OldCopies(MoveTest):
         self.recover(f"disk={self.new}/again.img", f"quorum={self.new}/quorum.img")
         self.assertEqual(sorted(path for _, path, _ in self.listed()), [str(self.old), f"{self.data}/quorum.img", f"{self.new}/disk.img"])
 
+    def test_the_configuration_is_a_link(self):
+        self.config.symlink_to(self.config.rename(self.config.with_name("real.yaml")))
+        self.recover(f"second={self.new}/second.img")
+        self.assertIn(("second", f"{self.data}/second.img", 0), self.listed())
+
     def test_a_damaged_record_stops_no_move(self):
         self.record.write_text("{")
         self.refused(1, "file", "storage", "old-copies")

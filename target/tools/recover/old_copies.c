@@ -31,7 +31,10 @@ static const char *with_suffix(const char *path, const char *suffix, char out[PA
 	return out;
 }
 
-#define RECORD_OF(config)  with_suffix((config), ".old-copies", (char[PATH_MAX]){})
+/* Commands know the configuration by different names if it is a symbolic link. */
+#define RECORD_OF(config)                                                              \
+	with_suffix(realpath((config), (char[PATH_MAX]){}) ?: (config), ".old-copies", \
+		    (char[PATH_MAX]){})
 #define SNAPSHOTS_OF(path) with_suffix((path), ".snapshots", (char[PATH_MAX]){})
 
 /* Old drives often hang. asked: {DIRECTORY: whether it has answered}. */
