@@ -27,8 +27,15 @@ os.environ.setdefault("HOLDFAST_QUIET_MS", "0")  # many tests roll back or delet
 
 
 def soon(condition):
+    """A condition that misses a file is not true yet, because the daemon creates and replaces its files in the background."""
     end, pause = time.monotonic() + HANG_S, 0.005
-    while not condition():
+    while True:
+        try:
+            if condition():
+                return
+        except FileNotFoundError:
+            if time.monotonic() >= end:
+                raise
         assert time.monotonic() < end, "the condition has not come true"
         time.sleep(pause)
         pause = min(pause * 1.5, 0.2)
