@@ -9,6 +9,7 @@
 
 #include "target/config/config_check.h"
 #include "target/config/config_lookup.h"
+#include "target/runtime/base/hex.h"
 
 bool text_same_destination(const char *a, const char *b)
 {
@@ -81,6 +82,15 @@ bool config_wants_backup(const struct config_lun *l)
 bool config_is_moving(const char *cloning)
 {
 	return cloning && !strncmp(cloning, CONFIG_MOVING, strlen(CONFIG_MOVING));
+}
+
+bool config_is_new_identity(const struct config_lun *l)
+{
+	const size_t len = l->cloning ? strlen(l->cloning) : 0;
+	char digits[2 * CONFIG_NEW_UUID_BYTES + 1];
+
+	hex_put(digits, l->uuid, CONFIG_NEW_UUID_BYTES);
+	return len > strlen(digits) && !strcmp(l->cloning + len - strlen(digits), digits);
 }
 
 bool config_is_lost(const char *cloning)

@@ -38,6 +38,12 @@ bool config_wants_backup(const struct config_lun *l);
 #define CONFIG_LOST "lost-"
 bool config_is_lost(const char *cloning); /* which may be NULL */
 /*
+ * Whether an unfinished restore has generated the LUN's UUID, so that no host has ever had this disk.
+ * Its key `cloning` then ends with the first CONFIG_NEW_UUID_BYTES of that UUID, in hexadecimal.
+ */
+enum { CONFIG_NEW_UUID_BYTES = 4 };
+bool config_is_new_identity(const struct config_lun *l);
+/*
  * Begins that key while the LUN's disk is copied to new storage. Its path is still the old one.
  * With 8 digits, the value is too long for 0.7.0, which would advise deleting the disk as an
  * incomplete clone.

@@ -382,24 +382,36 @@ class ReplacedData(OutdatedTest):
         self.assertEqual(path.write(), PROTECTED)
 
     def test_a_restore_under_a_new_name_replaces_nothing(self):
-        """Unless it has the identity of the disk. After a restart, the daemon cannot know which devices a host has."""
+        """After a restart, the daemon cannot know which devices a host has."""
         self.text("backup", "add", "job", "luns=disk", f"to={self.dir}/backups", "manual=on")
         self.text("backup", "run", "job")
         self.mounted()
         self.crash()
-        path, uuid = Path(self), self.luns()["disk"]["uuid"]
+        path = Path(self)
         self.assertEqual(path.write(), "")
         self.text("backup", "restore", "--force", "job", "disk", "copy")
         self.assertEqual(self.problems(), {})
         self.text("snapshot", "create", "copy", "old")
         self.text("snapshot", "rollback", "--force", "--online", "copy@old")
         self.assertEqual(self.problems(), {"a": "warning"})
+
+    def test_a_copy_that_returns_with_its_identity_replaces_its_data(self):
+        self.text("backup", "add", "job", "luns=disk", f"to={self.dir}/backups", "manual=on")
+        self.text("backup", "run", "job")
+        self.text("backup", "restore", "--force", "job", "disk", "copy")
+        self.text("backup", "set", "job", "luns=copy")
+        self.text("backup", "run", "job")
         self.text("backup", "remove", "job")
-        for name in "copy", "disk":
-            self.text("lun", "offline", "--force", name)
-            self.text("lun", "remove", "--force", name)
-        self.text("backup", "restore", "--force", self.dir / "backups", "disk", "again", f"uuid={uuid}", f"path={self.dir}/again.img")
-        self.assertEqual(self.problems(), {"a": "warning"})
+        self.mounted()
+        self.crash()
+        self.assertEqual(Path(self).write(), "")
+        uuid, restore = self.luns()["copy"]["uuid"], ("backup", "restore", "--force", self.dir / "backups")
+        self.refused(1, "exists", *restore, "disk", "twin", f"uuid={self.luns()['disk']['uuid']}")
+        for words in ("copy",), ("disk", "copy", f"uuid={uuid}", "--target", "kvm/2"):
+            self.text("lun", "offline", "--force", "copy")
+            self.text("lun", "delete", "--force", "copy")
+            self.text(*restore, *words)
+            self.assertEqual(self.problems(), {"a": "warning"}, words)
 
     def test_a_replaced_file_after_a_crash(self):
         disk, copy = self.dir / "disk.img", self.dir / "copy.img"

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/runtime/base/hex.h"
 #include "target/runtime/base/json.h"
 #include "target/config/config_backup.h"
 #include "target/config/config_text.h"
@@ -26,7 +27,7 @@ struct sequence {
 	json_t *versions;   /* the given one, or all */
 	json_t *manifest;   /* one of them */
 	json_t *job;	    /* the last one */
-	char cloning[2 * ID_DIGITS + 1];
+	char cloning[ID_DIGITS + 2 * CONFIG_NEW_UUID_BYTES + 1];
 	const char *wwid_advice; /* FILL_IN_PLACE: follows KEEPS_WWID; NULL: it has the right one */
 	const char *path;	 /* of the configuration */
 	json_t *former_uuid;	 /* the key, or null, before --with-wwid has replaced it; or NULL */
@@ -178,9 +179,7 @@ static json_t *default_keys(const struct sequence *s, const uint8_t new_uuid[16]
 	json_object_set_new(keys, image ? "image" : "path",
 			    json_sprintf("%s%s", r->name, image ? "" : ".img"));
 	json_put_string(keys, "uuid", json_get_text(s->manifest, "uuid"));
-	/* With the version's UUID it is the same disk, of which hosts may have old devices. */
-	if (is_copy(r) &&
-	    strcasecmp(given_key(r, "uuid") ?: "", json_get_text(s->manifest, "uuid"))) {
+	if (is_copy(r)) {
 		json_put_uuid(keys, "uuid", new_uuid);
 		json_put_string(keys, "origin", *s->original ? s->original : r->lun);
 	}
@@ -224,6 +223,17 @@ static bool add_at_address(struct txn *t, const struct sequence *s)
 			   s->r->name, NULL, 0);
 }
 
+/* The daemon would wait for the other LUN to close. */
+static bool check_uuid_unused(struct txn *t, const struct txn_restore *r)
+{
+	const char *uuid = given_key(r, "uuid");
+	char other[LU_NAME_MAX + 1];
+
+	return !uuid || (txn_lun_with_uuid(t, uuid, other) &&
+			 (!*other || txn_fail_field(&t->error, TXN_EXISTS, "uuid",
+						    "LUN %s has that UUID already", other)));
+}
+
 static bool add_lun(struct txn *t, struct sequence *s)
 {
 	json_t *keys, *value;
@@ -232,7 +242,7 @@ static bool add_lun(struct txn *t, struct sequence *s)
 
 	if (identity_new(random))
 		return txn_fail(&t->error, TXN_FAILED, "the kernel has no random numbers");
-	if (!add_at_address(t, s))
+	if (!check_uuid_unused(t, s->r) || !add_at_address(t, s))
 		return false;
 	keys = default_keys(s, random);
 	json_object_foreach(keys, key, value)
@@ -244,9 +254,9 @@ static bool add_lun(struct txn *t, struct sequence *s)
 		return !t->error.kind;
 	/* The rule for clones does not count an offline LUN, so it would refuse only at the end. */
 	json_decref(txn_check(t));
-	snprintf(s->cloning, sizeof(s->cloning), "%.*s%02x%02x%02x%02x", ID_DIGITS,
-		 json_get_text(s->manifest, "checksum"), random[0], random[1], random[2],
-		 random[3]);
+	snprintf(s->cloning, sizeof(s->cloning), "%.*s", ID_DIGITS,
+		 json_get_text(s->manifest, "checksum"));
+	hex_put(strchr(s->cloning, '\0'), random, CONFIG_NEW_UUID_BYTES);
 	return !t->error.kind && txn_fill_mark(t, s->r->name, s->cloning);
 }
 
