@@ -115,6 +115,10 @@ class TwoSites(Confirming):
         self.assertEqual(set(pathlib.Path("/srv/backup").glob("*/*.json")), versions)
         time.sleep(1)  # versions have whole seconds
         self.shell("holdfast backup run nas")  # the newest version of all, but of an outdated disk
+        self.go_to("standby")
+        self.shell("systemctl start holdfast")
+        self.assertIn("are ignored", self.shell("holdfast storage replace -n /srv/nas@storage csv1=/srv/holdfast/b.img"))  # and no doubt
+        self.go_to("storage")
         keys = KEYS.read_text()
         self.shell("mv /srv/holdfast /srv/kept; mkdir /srv/holdfast")
         self.run_guide("second-site", "aside")

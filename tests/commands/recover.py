@@ -379,6 +379,7 @@ class Backups(RecoverTest):
         nas = self.add_second_job("disk,second")
         self.lose_the_first_server_after_a_trial(lambda: self.text("backup", "run", "job"), job="nas")
         self.is_refused("If the takeover was only a trial", self.repository, nas)
+        self.assertIn("are ignored", str(self.plan("--rehearsal", "--into", self.dir / "rehearsal", self.repository, nas)["notes"]))
         first = max(copy["generation"] for path in self.copies(nas) if not (copy := json.loads(path.read_text()))["recovered"])
         self.assert_the_first_server_returns(nas, self.repository, f"--generation={first}")
 
