@@ -230,13 +230,14 @@ class Restores(OutcomeTest):
         ui.review({"Directory or device": "/srv/new", "Restore the backups instead of copying": True, "Accept doubts": True})
         self.assertRegex(ui.text(), f"(?s)being written by a.*goes offline for a.*the backup of .*{AGE}.*All later writes are lost")
         self.assertFalse(ui.can_click("Move"))
+        ui.sees("udevadm settle")  # the hosts' steps
         ui.look("move-in-use")
 
 
 class OldData(OutcomeTest):
     def test_warnings_name_it(self):
         ui = self.ui
-        drives = Drives(self, ROOT, ROOT / "usr/bin", 2)
+        drives = Drives(self, ROOT, ROOT / "usr/bin", 2, 2 << 30)
         drives.mount("sys", "--bind", "-o", "ro", "/sys")
         run("mkfs.ext4", "-q", drives.paths[0])
         holdfast("lun", "remove", "--force", "sql")
@@ -254,6 +255,12 @@ class OldData(OutcomeTest):
         ui.js("ui.all('label').find(label => label.innerText.includes('System disk')).click()")
         ui.review({"Name": "sql", "Size": "64M"})
         ui.wait("ui.all('#change-outcome .pf-m-warning').some(alert => /sql.img exists already/.test(alert.innerText))")
+        ui.click("Cancel")
+        ui.menu("Move to new storage", "vms")
+        ui.fill({"New storage for vms": "Another directory or device"})
+        ui.fill({"Directory or device": drives.paths[0]})
+        ui.review({"Erase the data on this device": True})
+        ui.wait("ui.all('#change-outcome .pf-m-warning').some(alert => /erased, although .*ext4/.test(alert.innerText))")
 
 
 class Moves(OutcomeTest):
@@ -303,17 +310,20 @@ class Moves(OutcomeTest):
         ui.sees("Hosts need no step")
         ui.sees("stay until you delete them: /srv/holdfast/vms.img")
         self.assertEqual(lun("vms")["backing_store"], "/srv/new/vms.img")
-        ui.reload()
+
+    def test_an_old_copy(self):
+        ui, move = self.ui, ("storage", "replace", "sql=/srv/new/sql.img")
+        holdfast(*move, "--plan", holdfast(*move, "--dry-run")["id"])
         ui.click("Disks")
-        ui.menu("Delete", "vms")
-        ui.sees("its old copy /srv/holdfast/vms.img stays")
+        ui.menu("Delete", "sql")
+        ui.sees("its old copy /srv/holdfast/sql.img stays")
         ui.click("Cancel")
         ui.look("old-copies")
         ui.click("Delete", "Old copies")
-        ui.confirm("Delete", "vms")
+        ui.confirm("Delete", "sql")
         ui.apply("Delete")
         ui.loses("Old copies")
-        self.assertEqual([(ROOT / f"srv/{drive}/vms.img").exists() for drive in ("holdfast", "new")], [False, True])
+        self.assertEqual([(ROOT / f"srv/{drive}/sql.img").exists() for drive in ("holdfast", "new")], [False, True])
 
     def test_restores_after_all_disks_have_left_the_old_drive(self):
         ui, host = self.ui, self.connect("b")

@@ -101,6 +101,12 @@ static void note_growth(struct recover *r, const json_t *lun, uint64_t device_si
 			     json_get_text(lun, "name"), size_text(size, text, sizeof(text)));
 }
 
+static void note_erasure(struct recover *r, json_t *lun, const char *contents)
+{
+	json_put_string(lun, "erased", contents);
+	recover_note(r, "%s is erased, although %s", json_get_text(lun, "path"), contents);
+}
+
 static void judge_device(struct recover *r, json_t *lun, struct config_lun *l, dev_t dev)
 {
 	const char *path = json_get_text(lun, "path"), *name = l->name;
@@ -126,6 +132,8 @@ static void judge_device(struct recover *r, json_t *lun, struct config_lun *l, d
 					       ". Add %s=overwrite to erase it, or %s=PATH",
 					       path, name, contents.obstacle, name, name),
 			      name, "overwrite", "");
+	else if (!blank)
+		note_erasure(r, lun, contents.obstacle);
 	l->path = own;
 	if (usable)
 		check_mark(r, lun, l, blank);

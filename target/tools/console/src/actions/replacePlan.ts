@@ -11,6 +11,8 @@ export interface ReplacedDisk extends Omit<PlannedDisk, "fate"> {
 	fate: PlannedDisk["fate"] | "moved";
 	old_path: string;
 	readable: boolean;
+	/** What the new device contains now. */
+	erased?: string;
 	/** It is copied while hosts use it. */
 	stays_online?: boolean;
 	version?: string;
@@ -81,6 +83,7 @@ export async function reviewPlan(plan: Change, values: Values): Promise<{ previe
 			effects: onHosts.flatMap(({ effects }) => effects),
 			warnings: [...new Set([
 				...(plan as Replacement).findings.map(({ text }) => text),
+				...disks.flatMap(({ path, erased }) => (erased ? `${path} is erased, although ${erased}.` : [])),
 				...plan.warnings ?? [],
 				...onHosts.flatMap(({ warnings = [] }) => warnings),
 			])],
