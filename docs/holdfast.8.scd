@@ -917,15 +917,16 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *storage old-copies*
 	Lists the files that *storage replace* has left on the old storage, also those of deleted LUNs.
-	A file is left out if it has changed since, is a LUN's, or its drive is missing or hangs. The
+	Left out is a file of a read-only LUN, one that has changed since or is a LUN's, and one whose
+	drive is missing or hangs. The
 	record, _holdfast.yaml.old-copies_ beside the configuration, has the last 10,000 moves. The JSON
 	has *copies*, each with *path*, *lun* (its name at the move), *uuid*, *moved* (the time),
 	*used* (the file's bytes on the drive) and *snapshots* (their number).
 
 *storage delete* _FILE_ [*--dry-run*] [*--force*]
 	Destroys a file of that list, and the disk's snapshots in _FILE_.snapshots. It needs *--force*,
-	and is refused while a LUN uses those snapshots or another process has locked the file. The JSON
-	is the file's item of the list, with *dry_run*.
+	and is refused while the moved LUN exists but is not ready, a LUN uses those snapshots, or another
+	process has locked the file. The JSON is the file's item of the list, with *dry_run*.
 
 *storage protect* [*--names-only*]
 	Keeps this server's LVM, md and udisks away from the hosts' data on LUNs with a path in _/dev_
@@ -987,7 +988,8 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	Other arguments make a new plan, as do the same ones once a version to restore is known to be damaged.
 	*lun online*, or *lun set* with a *path*, cancels the unfinished move of an offline LUN.
 
-	The JSON has only the plan's *luns*, which also have *old_path* and *readable*; *data_dir* if that
+	The JSON has only the plan's *luns*, which also have *old_path*, *readable*, and *erased* (what
+	the new device contains) if it has data; *data_dir* if that
 	changes; *tokens*, with the new directories of each; and *installed* once the plan has begun.
 	A moved LUN has *stays_online*, *snapshots* (*name*, *path*, *time*),
 	*flush_failed*, and later *copied* (bytes), *unreadable_bytes* and *unreadable*. Those ranges have

@@ -160,7 +160,8 @@ class Server(Sweep, CommandTest):
         for name, words, options in commands:
             if name == "snapshot rollback":
                 self.text("lun", "offline", "disk")
-            if not name.startswith(("cluster ", "pair ", "recover", "storage replace", "storage relabel")):  # see their own tests
+            # These have tests of their own.
+            if not name.startswith(("cluster ", "pair ", "recover", "storage replace", "storage relabel", "storage delete")):
                 self.sweep(name, words, options)
             if name == "snapshot rollback":
                 self.text("lun", "online", "disk")

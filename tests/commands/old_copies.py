@@ -28,6 +28,12 @@ class OldCopies(MoveTest):
         self.assertEqual((sorted(self.data.rglob("disk.img*")), sorted(self.snapshots.iterdir())), before)
         return message
 
+    def store_record(self, template=None):
+        """Its item then describes the present file."""
+        record, found = json.loads((template or self.record).read_text()), self.old.stat()
+        record["copies"][0] |= {"path": str(self.old), "inode": found.st_ino, "changed": found.st_ctime_ns}
+        self.record.write_text(json.dumps(record))
+
     def test_it_outlives_its_lun_until_it_is_deleted(self):
         self.assertEqual(self.listed(), [("disk", str(self.old), 1)])
         self.text("backup", "remove", "job")
@@ -75,8 +81,32 @@ class OldCopies(MoveTest):
         self.assertIn("LUN disk uses the snapshots", self.assert_kept("refused"))
         link.unlink()
         [image] = self.snapshots.glob("*.img")
+        run("cp", "-as", self.snapshots, link)
+        self.assertIn("LUN disk uses the snapshots", self.assert_kept("refused"))
+        run("rm", "-r", link)
+        text = self.config.read_text()
+        self.text("lun", "set", "--force", "second", f"snapshots.dir={self.snapshots}")
+        self.assertIn("LUN second uses the snapshots", self.assert_kept("refused"))
+        self.config.write_text(text)
         self.config.write_text(self.config.read_text().replace(f"{self.new}/disk.img", str(image)))
         self.assertIn("LUN disk uses the snapshots", self.assert_kept("refused"))
+
+    def test_the_new_file_is_lost(self):
+        self.stop()
+        (self.new / "disk.img").unlink()
+        self.start_daemon()
+        self.assertIn("its old copy may be needed", self.assert_kept("refused"))
+
+    def test_a_file_whose_mark_has_changed(self):
+        """As by `lun adopt`, which leaves the data as it is."""
+        os.setxattr(self.old, "user.holdfast", b"adopted")
+        self.assert_kept("not_found")
+
+    def test_the_file_of_a_read_only_lun(self):
+        self.text("snapshot", "create", "second", "base")
+        self.text("snapshot", "clone", "--force", "--readonly", "second@base", "view")
+        self.assertEqual(self.recover(f"view={self.new}/view.img"), "moved")
+        self.assertEqual([lun for lun, _, _ in self.listed()], ["disk"])
 
     def test_each_move_adds_its_files(self):
         self.recover(f"disk={self.new}/again.img", f"quorum={self.new}/quorum.img")
@@ -94,9 +124,7 @@ class OldCopies(MoveTest):
 
     def test_stored_format(self):
         """Format 1. The members that describe the file are given anew."""
-        record, found = json.loads(pathlib.Path("tests/commands/old-copies-1.json").read_text()), self.old.stat()
-        record["copies"][0] |= {"path": str(self.old), "inode": found.st_ino, "size": found.st_size, "modified": found.st_mtime_ns}
-        self.record.write_text(json.dumps(record))
+        self.store_record(pathlib.Path("tests/commands/old-copies-1.json"))
         [copy] = self.json("storage", "old-copies")["copies"]
         self.assertEqual([copy[key] for key in ("lun", "uuid", "moved")],
                          ["csv1", "5f0c2a9e-7b1d-4c3a-9e55-0d6b8a41c7f2", "2027-01-10T12:00:00.000Z"])
@@ -105,7 +133,8 @@ class OldCopies(MoveTest):
         def try_fault(_victim, mode, nth):
             run("cp", "-aT", self.dir / "snapshots", self.snapshots)
             if not self.old.exists():
-                os.link(self.dir / "held.img", self.old)
+                self.old.touch()
+                self.store_record()
             injector.arm(MODES[mode], nth)
             first = self.bare("--socket", self.socket, "storage", "delete", "--force", self.old, environment=injector.environment)
             injector.disarm()
@@ -114,7 +143,6 @@ class OldCopies(MoveTest):
             self.assertEqual((self.old.exists(), list(self.snapshots.glob("*"))), (False, []), (injector.hit(), first))
             return bool(injector.hit())
         run("cp", "-a", self.snapshots, self.dir / "snapshots")
-        os.link(self.old, self.dir / "held.img")
         injector = Injector(self.dir / "faults")
         sweep("storage delete", ["command"], try_fault, ["fail", "kill"])
 

@@ -241,7 +241,7 @@ def check_copy_offload(b):
 def check_fenced(b, hosts, pictures):
     """hv2 has fenced hv1. On a small screen all tables are far below."""
     b.screen(390, 300, True)
-    shows(b, "the cause at a glance", "document.querySelector('.change')", "Old owner fenced hv1 → hv2")
+    shows(b, "the cause at a glance", "document.querySelector('.change')", "Taken by force hv1 → hv2")
     shows(b, "the top of the page names the host", "document.querySelector('#problems')", "hv1: by hv2 at")
     shows(b, "so does the cluster", "document.querySelector('.members')", "hv1 fenced by hv2")
     hosts.tell("drop 0")

@@ -50,9 +50,9 @@ static bool stat_in_time(json_t *asked, const char *path, struct stat *st)
 	return answers && !stat(path, st);
 }
 
-static uint64_t modified_ns(const struct stat *st)
+static uint64_t changed_ns(const struct stat *st)
 {
-	return (uint64_t)st->st_mtim.tv_sec * 1000000000 + (uint64_t)st->st_mtim.tv_nsec;
+	return (uint64_t)st->st_ctim.tv_sec * 1000000000 + (uint64_t)st->st_ctim.tv_nsec;
 }
 
 /* ---- the record ------------------------------------------------------------------------------ */
@@ -83,8 +83,7 @@ bool old_copies_load(const char *config_path, struct old_copies *all, struct txn
 
 		copy->time = json_get_int(item, "time");
 		copy->inode = json_get_int(item, "inode");
-		copy->size = json_get_int(item, "size");
-		copy->modified = json_get_int(item, "modified");
+		copy->changed = json_get_int(item, "changed");
 		if (*copy->path != '/' || !text_uuid(json_get_text(item, "uuid"), copy->uuid))
 			err = -EBADMSG;
 	}
@@ -108,8 +107,7 @@ bool old_copies_store(const char *config_path, const struct old_copies *all, str
 		json_put_string(item, "path", copy->path);
 		json_put_int(item, "time", copy->time);
 		json_put_int(item, "inode", copy->inode);
-		json_put_int(item, "size", copy->size);
-		json_put_int(item, "modified", copy->modified);
+		json_put_int(item, "changed", copy->changed);
 		json_array_append_new(copies, item);
 	}
 	json_t *record = json_pack("{s:i, s:o}", FORMAT_MEMBER, FORMAT, "copies", copies);
@@ -130,8 +128,7 @@ void old_copies_free(struct old_copies *all)
 
 static bool is_unchanged(const struct old_copy *copy, const struct stat *st)
 {
-	return S_ISREG(st->st_mode) && st->st_ino == copy->inode &&
-	       (uint64_t)st->st_size == copy->size && modified_ns(st) == copy->modified;
+	return S_ISREG(st->st_mode) && st->st_ino == copy->inode && changed_ns(st) == copy->changed;
 }
 
 bool old_copies_add(struct old_copies *all, const char *lun, const uint8_t uuid[16],
@@ -150,8 +147,7 @@ bool old_copies_add(struct old_copies *all, const char *lun, const uint8_t uuid[
 	memcpy(copy->uuid, uuid, sizeof(copy->uuid));
 	copy->time = (uint64_t)time(NULL);
 	copy->inode = inode;
-	copy->size = (uint64_t)st.st_size;
-	copy->modified = modified_ns(&st);
+	copy->changed = changed_ns(&st);
 	return true;
 }
 
@@ -232,22 +228,46 @@ void old_copies_keep_present(struct old_copies *all, const struct config *c)
 	json_decref(asked);
 }
 
-/* Also through a symbolic link, by which an administrator may have kept the snapshots. */
-static bool uses_directory(json_t *asked, const struct config_lun *l, const struct stat *dir)
+static bool is_in_directory(const char *path, const struct stat *dir)
 {
-	if (leads_to(asked, l->snapshots.dir, dir) || leads_to(asked, l->backing_dir, dir))
-		return true;
-	if (!l->path)
-		return false;
+	char *real = realpath(path, NULL), *parent = real ? path_dir(real) : NULL;
 	struct stat st;
-	char *real = stat_in_time(asked, l->path, &st) ? realpath(l->path, NULL) : NULL;
-	char *parent = real ? path_dir(real) : NULL;
-	const bool uses =
-		leads_to(asked, SNAPSHOTS_OF(l->path), dir) || leads_to(asked, parent, dir);
+	const bool is = parent && !stat(parent, &st) && is_same_file(&st, dir);
 
 	free(parent);
 	free(real);
-	return uses;
+	return is;
+}
+
+/* Whether the snapshots of the file at path include a symbolic link into this directory. */
+static bool links_into(const char *path, const struct stat *dir)
+{
+	const char *own = SNAPSHOTS_OF(path);
+	struct dirent **files = NULL;
+	const int n = scandir(own, &files, is_snapshot_data, NULL);
+	bool links = false;
+
+	for (int i = 0; i < n; i++) {
+		char *file = path_join(own, files[i]->d_name);
+
+		links |= is_in_directory(file, dir);
+		free(file);
+		free(files[i]);
+	}
+	free((void *)files);
+	return links;
+}
+
+/* Also through symbolic links, by which an administrator may have kept the snapshots. */
+static bool uses_directory(json_t *asked, const struct config_lun *l, const struct stat *dir)
+{
+	struct stat st;
+
+	if (leads_to(asked, l->snapshots.dir, dir) || leads_to(asked, l->backing_dir, dir))
+		return true;
+	return l->path && stat_in_time(asked, l->path, &st) &&
+	       (is_in_directory(l->path, dir) || leads_to(asked, SNAPSHOTS_OF(l->path), dir) ||
+		links_into(l->path, dir));
 }
 
 static bool check_snapshots_unused(const struct config *c, const char *dir, struct txn_error *e)

@@ -9,9 +9,10 @@
  *	lun, uuid		its name at the move, and its UUID with hyphens
  *	path			absolute
  *	time			of the move, in seconds since 1970
- *	inode, size, modified	of the file at the move; the last in nanoseconds since 1970
+ *	inode, changed		of the file after the move; its ctime in nanoseconds since 1970
  *
- * An item counts only while that file is unchanged and no LUN has it. So only moves write the record.
+ * An item counts only while no LUN has that file, and its data and mark are unchanged. So only moves
+ * write the record.
  *
  * Main thread; not in the daemon. A drive that hangs delays a function by LOOK_MS for each directory.
  */
@@ -30,7 +31,7 @@ struct old_copy {
 	char lun[LU_NAME_MAX + 1];
 	uint8_t uuid[16];
 	char *path;
-	uint64_t time, inode, size, modified;
+	uint64_t time, inode, changed;
 	/* Set by old_copies_keep_present(). */
 	uint64_t used; /* bytes of the file */
 	unsigned snapshots;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "target/config/config_text.h"
+#include "target/runtime/base/hex.h"
 #include "target/runtime/base/json.h"
 #include "target/tools/cli/commands/cli_change.h"
 #include "target/tools/cli/commands/cli_server.h"
@@ -12,6 +13,7 @@
 #include "target/tools/cli/terminal/cli_table.h"
 #include "target/tools/recover/old_copies.h"
 #include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/txn_request.h"
 
 static bool find_copies(struct cli_server *s, struct old_copies *found)
 {
@@ -69,6 +71,25 @@ int cli_storage_old_copies(const struct cli_args *a)
 	return cli_txn_report(&s.t, a);
 }
 
+/* Otherwise the old copy may be all that is left of the disk. */
+static bool check_disk_works(struct txn *t, const struct old_copy *copy)
+{
+	char uuid[37], name[LU_NAME_MAX + 1];
+
+	hex_put_uuid(uuid, copy->uuid);
+	if (!txn_lun_with_uuid(t, uuid, name) || !*name)
+		return !t->error.kind;
+	json_t *lun = txn_request_lun(t, "lun list", name, &t->error);
+
+	if (lun && !txn_string_is(lun, "state", "ready"))
+		txn_fail_advice(&t->error, TXN_REFUSED,
+				"wait until it is ready, or delete the LUN first",
+				"LUN %s has the state %s, so its old copy may be needed", name,
+				json_get_text(lun, "state"));
+	json_decref(lun);
+	return !t->error.kind;
+}
+
 static void delete_copy(struct cli_server *s, const struct old_copy *copy, const struct cli_args *a)
 {
 	if (!a->force && !a->dry_run) {
@@ -77,7 +98,7 @@ static void delete_copy(struct cli_server *s, const struct old_copy *copy, const
 				copy->lun);
 		return;
 	}
-	if (!old_copy_delete(s->c, copy, a->dry_run, &s->t.error))
+	if (!check_disk_works(&s->t, copy) || !old_copy_delete(s->c, copy, a->dry_run, &s->t.error))
 		return;
 	json_t *result = old_copy_json(copy);
 
