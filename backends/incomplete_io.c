@@ -7,7 +7,6 @@
 
 #include "backends/incomplete_parts.h"
 #include "target/runtime/base/deadline.h"
-#include "target/runtime/loop/huge_buf.h"
 
 enum {
 	CHECK_MS = 400, /* also the least wait: Windows repeats a command only 55 times */
@@ -216,10 +215,7 @@ static void request_done(struct io_req *io)
 	if (rq->whole.first < rq->whole.end)
 		incomplete_advance(disk);
 	pthread_mutex_unlock(&disk->lock);
-	if (!for_host && rq->has_huge_buf)
-		huge_buf_release(fetched, HUGE_BUF_MAX);
-	else
-		free(fetched);
+	free(fetched);
 	if (!for_host)
 		free(rq);
 	else if (!uncommitted)
@@ -430,9 +426,7 @@ static void start_fill(struct incomplete *disk, struct block_range run, const ui
 	const uint64_t off = run.first * INCOMPLETE_BLOCK;
 	const uint64_t bytes = (run.end - run.first) * INCOMPLETE_BLOCK;
 	struct incomplete_request *rq = malloc(sizeof(*rq));
-	/* Direct I/O from small pages is a third slower. */
-	void *huge = rq && bytes == HUGE_BUF_MAX ? huge_buf_take(HUGE_BUF_MAX) : NULL;
-	void *buf = rq && !huge ? aligned_alloc(INCOMPLETE_BLOCK, bytes) : huge;
+	void *buf = rq ? aligned_alloc(INCOMPLETE_BLOCK, bytes) : NULL;
 
 	if (!buf) {
 		free(rq);
@@ -446,8 +440,7 @@ static void start_fill(struct incomplete *disk, struct block_range run, const ui
 						   .done = request_done },
 					   .disk = disk,
 					   .range = run,
-					   .whole = run,
-					   .has_huge_buf = huge };
+					   .whole = run };
 	cds_list_add(&rq->link, &disk->running);
 	disk->fills++;
 	pthread_mutex_unlock(&disk->lock);

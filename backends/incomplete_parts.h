@@ -24,7 +24,7 @@ struct incomplete_request {
 	struct block_range range; /* the blocks that it touches */
 	struct block_range whole; /* those that it overwrites, and so need not be fetched */
 	struct cds_list_head link;
-	bool waiting, has_huge_buf;
+	bool waiting;
 	int error;	   /* it ends with this, without any I/O */
 	uint64_t since_ms; /* it waits */
 	uint64_t resets;   /* those of the disk when it was started */

@@ -138,7 +138,7 @@ int live_restore_begin(struct request_task *t, struct snapshot_reader *reader,
 	struct snapshot_set *s = j->rq.sets[0];
 	const bool has_source = s->restore != SNAPSHOT_RESTORE_NONE;
 	const bool is_live = has_source || j->rq.serve_early;
-	/* Any existing file may be incomplete. An ordinary restore names its other errors itself. */
+	/* Any file may be incomplete. An ordinary restore names its other errors itself. */
 	const int found = s->l->path ? is_incomplete_file(s, is_live ? e : &(struct error){}) : 0;
 	const int abandons = is_live ? found : found > 0;
 	int err = abandons > 0 ? check_abandoning(j, e) : abandons;

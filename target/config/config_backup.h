@@ -38,8 +38,8 @@ bool config_wants_backup(const struct config_lun *l);
 #define CONFIG_LOST "lost-"
 bool config_is_lost(const char *cloning); /* which may be NULL */
 /*
- * Whether an unfinished restore has generated the LUN's UUID, so that no host has ever had this disk.
- * Its key `cloning` then ends with the first CONFIG_NEW_UUID_BYTES of that UUID, in hexadecimal.
+ * Whether an unfinished restore has generated the LUN's UUID, so that no host has had this disk.
+ * Its key `cloning` then ends with the first CONFIG_NEW_UUID_BYTES of the UUID, in hexadecimal.
  */
 enum { CONFIG_NEW_UUID_BYTES = 4 };
 bool config_is_new_identity(const struct config_lun *l);

@@ -18,7 +18,7 @@ enum {
 	READ_CACHE_SHARE = 4, /* the pool gets this part of the memory */
 	/*
 	 * With less, the default budget for buffers may not fit (holdfast.yaml(5)), and the kernel
-	 * cannot take those. Read-ahead and cache hits make a slow drive's hosts use far more of them.
+	 * cannot take those. With a cache, the hosts of a slow drive use far more of them.
 	 */
 	READ_CACHE_LEAST_MEMORY = 1536 << 20,
 };

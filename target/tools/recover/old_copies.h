@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The files that moves have left on the old storage, with the snapshots beside them. Their record is
- * CONFIGURATION.old-copies, because it outlives the LUNs, and the daemon's user must not choose what
- * root deletes.
+ * The files that moves have left on the old storage, with the snapshots beside them. Their record
+ * is CONFIGURATION.old-copies, because it outlives the LUNs, and the daemon's user must not choose
+ * what root deletes.
  *
  * Format 1 is a JSON object with "holdfast_old_copies": 1 and the array "copies", the oldest first:
  *
@@ -11,10 +11,10 @@
  *	time			of the move, in seconds since 1970
  *	inode, changed		of the file after the move; its ctime in nanoseconds since 1970
  *
- * An item counts only while no LUN has that file, and its data and mark are unchanged. So only moves
- * write the record.
+ * An item counts only while no LUN has that file, and its data and mark are unchanged. So only
+ * moves write the record.
  *
- * Main thread; not in the daemon. A drive that hangs delays a function by LOOK_MS for each directory.
+ * Main thread; not in the daemon. Each directory that hangs delays a function by LOOK_MS.
  */
 #ifndef TARGET_RECOVER_OLD_COPIES_H
 #define TARGET_RECOVER_OLD_COPIES_H

@@ -194,7 +194,7 @@ static void record_old_copies(const struct replacement *p)
 	for (const struct replace_disk *d = p->disks; is_loaded && d < p->disks + p->n; d++) {
 		const struct config_lun *l = config_lun_named(r->cfg, d->name);
 
-		/* The file of a read-only LUN is not outdated, and may be another LUN's snapshot. */
+		/* A read-only file is not outdated, and may be another LUN's snapshot. */
 		if (d->moves && d->filled && l && !l->readonly && !l->cloning &&
 		    !strcmp(l->path ?: "", d->path) && strcmp(d->old_path, d->path) != 0)
 			has_grown |=

@@ -27,8 +27,11 @@ struct txn_restore {
 	bool with_wwid;		 /* a LUN that exists gets the identity of the version */
 	void (*announce)(const char *warning); /* before the transfer; may be NULL */
 	bool no_snapshot;
-	bool serve_early; /* it returns when the LUN can be served: see live_restore.h. It is cleared if
-			      the file exists, because that is restored in place */
+	/*
+	 * It returns when the LUN can be served: see live_restore.h. This is cleared if the file
+	 * exists, because that is restored in place.
+	 */
+	bool serve_early;
 	bool stay_offline; /* of a new LUN */
 
 	bool incomplete; /* result: a new LUN remains offline until the sequence is repeated */

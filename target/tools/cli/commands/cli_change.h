@@ -61,9 +61,7 @@ cli_change_fn cli_storage_protect, cli_storage_relabel;	  /* cli_storage.c */
 cli_change_fn cli_storage_old_copies, cli_storage_delete; /* cli_old_copies.c */
 cli_change_fn cli_storage_replace;			  /* cli_recover.c */
 cli_change_fn cli_storage_list;				  /* cli_storage.c; it changes nothing */
-/* Adds the old copies of this item of `lun list`, which may be NULL, to the note. Returns true. */
-bool cli_note_old_copies(struct txn *t, const json_t *lun);
-cli_change_fn cli_support; /* cli_support.c; nor does this */
+cli_change_fn cli_support;				  /* cli_support.c; nor does this */
 
 /* cli_pair_change.c. They return only if their script cannot be executed. */
 cli_change_fn cli_pair_status, cli_pair_switch, cli_pair_maintenance, cli_pair_take_over;

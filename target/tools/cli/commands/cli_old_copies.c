@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/config/config_text.h"
 #include "target/runtime/base/hex.h"
 #include "target/runtime/base/json.h"
 #include "target/tools/cli/commands/cli_change.h"
@@ -133,31 +132,4 @@ int cli_storage_delete(const struct cli_args *a)
 	old_copies_free(&found);
 	config_free(s.c);
 	return cli_txn_report(&s.t, a);
-}
-
-bool cli_note_old_copies(struct txn *t, const json_t *lun)
-{
-	struct txn_error ignored = { TXN_OK };
-	struct old_copies copies;
-	struct config *c = NULL;
-
-	/* Few servers have a record, and parsing a large configuration takes time. */
-	if (old_copies_load(t->file.path, &copies, &ignored) && copies.n)
-		c = config_parse(t->file.path, t->file.old, t->file.old_len, stderr);
-	uint8_t uuid[16];
-
-	if (c && text_uuid(json_get_text(lun, "uuid"), uuid)) {
-		old_copies_keep_present(&copies, c);
-		for (unsigned i = 0; i < copies.n; i++)
-			if (!memcmp(copies.v[i].uuid, uuid, sizeof(uuid)))
-				txn_note_add(t,
-					     "WARNING: its old copy %s stays, with the snapshots "
-					     "beside it, until you delete it ('holdfast storage "
-					     "delete')",
-					     copies.v[i].path);
-	}
-	old_copies_free(&copies);
-	config_free(c);
-	txn_error_free(&ignored);
-	return true;
 }
