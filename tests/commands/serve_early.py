@@ -131,6 +131,8 @@ class Served(EarlyTest):
         self.assertEqual((self.read(0), self.restore()), (bytes(PAGE), None))
 
     def test_the_file_of_a_removed_lun_keeps_its_writes(self):
+        """The copy goes on while a refused command has added the LUN. A damaged block keeps the file incomplete."""
+        self.damage(self.first, self.pages[80 * PAGES])
         self.begin().kill()
         self.assertEqual(self.put(0, PAGES), GOOD)
         self.log_out()
